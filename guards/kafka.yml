@@ -9,3 +9,6 @@ quorate_guards:
     ask_timeout: 60
     healthy: answer.rc == 0
     may_stop: answer.stdout == ''
+    members: >-
+      {{ kafka_home | default('/opt/kafka') }}/bin/kafka-broker-api-versions.sh
+      --bootstrap-server {{ kafka_bootstrap_server | default('localhost:9092') }} | sed -n 's/ (id: .*//p'

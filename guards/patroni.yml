@@ -19,3 +19,5 @@ quorate_guards:
       case $said in *Successfully*) exit ;; *'details: 412'*) sleep 3 ;; *) break ;; esac;
       done; echo "$said" | tail -n 1; exit 1
       {% endif %}
+    members: >-
+      patronictl -c {{ patroni_config | default('"$(ps -C patroni -o args= | sed -n "1s/.* //p")"') }} list -f json | grep -o '"Member": "[^"]*' | cut -d'"' -f4

@@ -8,3 +8,5 @@ quorate_guards:
     healthy: answer.rc == 0 or 'would lose quorum' in answer.stdout
     may_stop: answer.rc == 0
     ask_timeout: 60
+    peer_port: "{{ rabbitmq_distribution_port | default(25672) }}"
+    members: rabbitmqctl -q cluster_status --formatter json | grep -oE '"(disk|ram)_nodes":\[[^]]*' | grep -oE '[^"]+@[^"]+'

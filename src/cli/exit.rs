@@ -12,7 +12,7 @@ pub(super) struct Exit(pub(super) u8);
 pub(super) const DETACHED: [u8; 2] = [130, 143];
 
 /// Every fault, in the order of its exit code.
-const FAULTS: [Fault; 15] = [
+const FAULTS: [Fault; 16] = [
     Fault::Bug,
     Fault::Failed,
     Fault::Refused,
@@ -27,6 +27,7 @@ const FAULTS: [Fault; 15] = [
     Fault::QuorumLost,
     Fault::OutcomeUnknown,
     Fault::ForwardOnly,
+    Fault::StopToCome,
     Fault::Stopped,
 ];
 

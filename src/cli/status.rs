@@ -32,6 +32,7 @@ struct Member {
     leader: Option<bool>,
     may_stop: bool,
     why: String,
+    stop_on_hold: bool,
 }
 
 impl Cluster {
@@ -102,6 +103,7 @@ fn as_json(clusters: &[Cluster]) -> String {
                 "leader": member.leader,
                 "may_stop": member.may_stop,
                 "why": member.why,
+                "stop_on_hold": member.stop_on_hold,
             })
         })
     });
@@ -138,7 +140,14 @@ fn as_table(clusters: &[Cluster]) -> String {
         cells.extend([health.as_str(), may.as_str()]);
         table.add_row(cells.into_iter().map(|cell| escaped_line(&cell.replace('\n', "; "))));
     }
-    table.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
+    let on_hold = clusters.iter().flat_map(|cluster| &cluster.members).filter(|member| member.stop_on_hold);
+    table.lines().chain(on_hold.map(held)).map(|line| line.trim_end().to_owned() + "\n").collect()
+}
+
+fn held(Member { host, unit, .. }: &Member) -> String {
+    escaped_line(&format!(
+        "{host}: a stop of {unit} is on hold at its gate; `quorate run restart --limit {host}` gives it its turn"
+    ))
 }
 
 #[cfg(test)]

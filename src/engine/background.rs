@@ -82,11 +82,15 @@ impl Ready<'_> {
         Outcome { changed: true, result, ..Outcome::default() }
     }
 
+    /// Whether the task has `poll: 0`.
+    pub(super) fn is_detached(&self, scope: &HostScope<'_>) -> bool {
+        let poll = self.in_seconds(scope, "poll", self.task.poll.as_ref());
+        self.task.r#async.is_some() && matches!(poll, Ok(Some(Duration::ZERO)))
+    }
+
     /// Keeps the result of a task with `poll: 0` for which the playbook has waited all the same, so that `async_status` finds it.
     pub(super) fn as_job(&self, scope: &HostScope<'_>, end: &mut TaskResult) {
-        let poll = self.in_seconds(scope, "poll", self.task.poll.as_ref());
-        let wants_job = self.task.r#async.is_some() && matches!(poll, Ok(Some(Duration::ZERO)));
-        if !wants_job || end.failed() || end.result.contains_key(ID) {
+        if !self.is_detached(scope) || end.failed() || end.result.contains_key(ID) {
             return;
         }
         let id = new_id();

@@ -8,8 +8,10 @@ use serde_json::Value;
 use super::at_work::{Begun, Work};
 use super::course::Course;
 use super::execute::Engine;
+use super::fleet::PlayFleet;
 use super::halt::{Break, advice};
 use super::included::Inclusion;
+use super::members::Asker;
 use super::round::Turn;
 use super::run::Planned;
 use super::scope::{HostScope, Lists, PlayScope};
@@ -172,7 +174,8 @@ impl<'b> Batch<'b> {
             }
             if !alone.is_empty() && !work.busy().iter().any(|host| alone.contains(host)) {
                 // The play is over for the host that left a member down.
-                return Err(self.engine.members.left_down().into());
+                self.wait_for_members(work).await?;
+                continue;
             }
             if work.is_empty() {
                 work.finish().await;
@@ -186,6 +189,18 @@ impl<'b> Batch<'b> {
             self.include(course, &group, &ends);
             self.went(course, &group, &ends);
             self.engine.members.goes_on()?;
+        }
+    }
+
+    /// Waits for members that are down and may still come back, while the tasks of the other hosts go on.
+    async fn wait_for_members(&self, work: &mut Work<'b>) -> Result<(), Break> {
+        let (lists, chain) = (self.lists(), [&self.play.directives]);
+        let asker = Asker::of(PlayFleet::of(self, &lists, &chain)).ok_or_else(|| self.engine.members.left_down())?;
+        let mut settled = Box::pin(asker.settle_last());
+        tokio::select! {
+            biased;
+            end = &mut settled => Ok(end?),
+            () = work.finish() => Ok(settled.await?),
         }
     }
 

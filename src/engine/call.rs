@@ -17,7 +17,7 @@ use crate::transport::{Session, Target};
 use super::connections::{NoSession, failure_of, target, variables};
 use super::escalation::becomes;
 use super::interrupt::Wish;
-use super::members::CallFleet;
+use super::members::{CallFleet, Limit};
 use super::ready::Ready;
 use super::role_files;
 use super::scope::HostScope;
@@ -130,10 +130,11 @@ impl Ready<'_> {
             let place = &self.task.place;
             self.engine.warn_once(format!("{place}: `check_mode: false` has no effect: a check run changes nothing"));
         }
-        if self.row.works_on_a_quorum_system() {
-            // The module has its own guard, and checks the files of a member's unit.
+        if self.row.works_on_a_quorum_system() && self.row.check != CheckMode::Runs && self.play.turn.is_none() {
+            // The module has its own guard, and may end a member for good.
             self.engine.leave_gates(Some(&[host.to_owned()])).await;
         }
+        self.engine.members.wait_for_host(host, scope.host).await;
         let (probe, change, elsewhere) = self.reach(scope, host, (attempt, told)).await?;
         let change = change.filter(|_| checks != Some(true));
         // A module that works on this machine has no `Change` in any run.
@@ -183,15 +184,21 @@ impl Ready<'_> {
         };
         let limit = self.said(scope, |d| d.timeout.as_ref())?.as_ref().and_then(Self::seconds);
         let limits = limit.filter(|limit| !limit.is_zero()).into_iter().chain(self.async_limit(scope)?);
-        let limit = limits.min();
-        let answer = match limit {
-            Some(limit) if !limit.is_zero() => match tokio::time::timeout(limit, fleet.perform(module.run(call))).await
-            {
-                Ok(answer) => answer,
-                Err(_) => Err(self.out_of_time(scope.host, limit)),
-            },
-            _ => fleet.perform(module.run(call)).await,
+        let limit = Limit { time: limits.min(), is_detached: self.is_detached(scope) };
+        let predicts = self.row.check == CheckMode::Predicts && self.row.place == RunsOn::Host && checks != Some(true);
+        let file = if predicts { fleet.member_file(&call.args) } else { None };
+        let work = async {
+            if let Some(file) = file {
+                // A file that stays as it is stops nothing.
+                let (args, probe, run_dir) = (call.args.clone(), call.probe.clone(), call.run_dir.clone());
+                let trial = Call { args, probe, run_dir, change: None, fleet: &self.fleet, say: &|_| Ok(()), ..call };
+                if !module.run(trial).await.is_ok_and(|outcome| !outcome.changed && outcome.skipped.is_none()) {
+                    fleet.may_write(file).await?;
+                }
+            }
+            module.run(call).await
         };
+        let answer = fleet.perform(Box::pin(work), limit, |limit| self.out_of_time(scope.host, limit)).await;
         self.engine.progress(|progress| {
             progress.at_work.remove(scope.host);
             if answer.as_ref().is_err_and(|failure| failure.fault == Fault::OutcomeUnknown) {

@@ -227,8 +227,10 @@ impl Engine<'_> {
     }
 
     async fn perform(&self) -> u8 {
-        let end = self.all_plays().await;
-        self.tell_clusters().await;
+        let end = match (self.all_plays().await, self.tell_clusters().await) {
+            (Err(halt), Err(later)) => Err(halt.joined(later)),
+            (end, later) => end.and(later),
+        };
         let lost_by_key = self.connections.lost_by_key().await;
         if let Err(halt) = end {
             let halt = Halt { fault: by_key(halt.fault, lost_by_key), ..halt };
@@ -284,7 +286,7 @@ impl Engine<'_> {
         let plays: Vec<(&Play, &Planned)> = self.run.playbook.plays.iter().zip(&self.run.plays).collect();
         for (number, (play, planned)) in plays.iter().enumerate() {
             let planned = self.planned(play, planned)?;
-            if !self.play(play, planned).await? && number + 1 < plays.len() {
+            if !self.watched_play(play, planned).await? && number + 1 < plays.len() {
                 return Err(self.all_failed(&planned.hosts));
             }
         }

@@ -63,10 +63,11 @@ impl<'f> PlayFleet<'f> {
         let connections = &self.engine.connections;
         let session = if patient { connections.session(target).await } else { connections.session_once(target).await };
         let session = session.map_err(|error| failure_of(&error))?;
-        let r#become = match self.as_root && self.engine.members.is_no_root(host) {
-            true => Some(Become { user: "root".to_owned(), password: escalation::password(self.engine, &vars) }),
+        let r#become = match self.engine.members.is_root(host).filter(|_| self.as_root) {
+            Some(true) if session.login().is_none() => None,
+            Some(_) => Some(Become { user: "root".to_owned(), password: escalation::password(self.engine, &vars) }),
             // What a task says with its own variables, such as `item`, cannot be said for other hosts.
-            false => escalation::becomes(self.engine, &vars, |pick| {
+            None => escalation::becomes(self.engine, &vars, |pick| {
                 let said = self.chain.iter().rev().find_map(|directives| pick(directives));
                 Ok(said.and_then(|node| self.engine.run.templates.value(node, &scope).ok()))
             })?,
@@ -128,6 +129,10 @@ impl Fleet for PlayFleet<'_> {
 
     fn more_wait(&self) -> bool {
         self.engine.members.more_wait()
+    }
+
+    fn holds_shutdown(&self, host: &str, scheduled: bool) -> bool {
+        self.engine.members.holds_shutdown(host, scheduled)
     }
 
     fn inventory(&self) -> Vec<String> {

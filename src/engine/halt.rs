@@ -25,6 +25,12 @@ impl Halt {
         Self { fault, reason, next: next.to_owned() }
     }
 
+    /// Creates the halt for a failure that no task has shown, with the next step that it names.
+    pub(super) fn of_failure(failure: &Failure) -> Self {
+        let host = failure.msg.split(": ").next().unwrap_or_default();
+        Self::of_host(failure.fault, host, &failure.msg)
+    }
+
     /// Combines two reasons to stop. The graver one decides, with its next step, and both are shown. If both have the same fault, one is enough.
     pub(super) fn joined(self, other: Self) -> Self {
         let (first, second) = if self.fault.gravest(other.fault) == self.fault { (self, other) } else { (other, self) };

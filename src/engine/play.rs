@@ -7,14 +7,16 @@ use crate::playbook::Play;
 
 use super::batch::Batch;
 use super::execute::Engine;
+use super::fleet::PlayFleet;
 use super::halt::{Break, Halt, input};
+use super::members::Asker;
 use super::outcome::worst;
 use super::round::Turn;
 use super::run::Planned;
 
 impl Engine<'_> {
     /// Runs the play, and returns whether the next play is to run.
-    pub(super) async fn play(&self, play: &Play, planned: &Planned) -> Result<bool, Halt> {
+    async fn play(&self, play: &Play, planned: &Planned) -> Result<bool, Halt> {
         let name = planned.name.clone();
         if let Some(reason) = planned.skipped.clone() {
             self.emit(Kind::PlaySkipped { name, reason })?;
@@ -48,6 +50,17 @@ impl Engine<'_> {
             }
         }
         Ok(true)
+    }
+
+    /// Runs a play while the gates on its hosts are attended to. Returns whether the next play is to run.
+    pub(super) async fn watched_play(&self, play: &Play, planned: &Planned) -> Result<bool, Halt> {
+        let batch = Batch::new(self, play, planned, None, planned.hosts.clone());
+        let (lists, chain) = (batch.lists(), [&play.directives]);
+        let run = Box::pin(self.play(play, planned));
+        match Asker::of(PlayFleet::of(&batch, &lists, &chain)) {
+            Some(asker) => Box::pin(asker.watch(play.rolling.is_some(), run)).await,
+            None => run.await,
+        }
     }
 
     /// Takes one batch through the play. Returns `false` if all its hosts failed, so that nothing more may run.

@@ -12,6 +12,7 @@ use super::batch::Batch;
 use super::execute::Engine;
 use super::fleet::PlayFleet;
 use super::halt::{Halt, after_a_no, input};
+use super::members::Gates;
 use super::outcome::worst;
 use super::round::{Round, Turn};
 use super::rounds::Rounds;
@@ -41,8 +42,6 @@ impl Engine<'_> {
         let Rounds::Known(rounds) = rounds? else { return Ok(true) };
         self.all_reached(play, planned).await?;
         self.lock_all_of(&planned.hosts).await?;
-        // No gates are needed: a member in its turn stops with the guard's permission, and the files of its unit are checked.
-        self.leave_gates(None).await;
         let closing = self.closing(play, planned)?;
         for round in &rounds {
             self.stop_if_asked()?;
@@ -68,18 +67,28 @@ impl Engine<'_> {
     ) -> Result<bool, Halt> {
         let mut remaining = planned.hosts.clone();
         let mut done: Vec<String> = Vec::new();
+        let batch = Batch::new(self, play, planned, None, planned.hosts.clone());
+        let (lists, chain) = (batch.lists(), [&play.directives]);
+        let gates = Gates::of(PlayFleet::of(&batch, &lists, &chain), &rolling.guard, &planned.hosts).await;
         while !remaining.is_empty() {
             self.stop_if_asked()?;
             self.window_fits(closing)?;
             self.locks_hold().await?;
+            Box::pin(gates.before_turn()).await?;
             let begun = Instant::now();
             let host = self.ask(guard, play, planned, rolling, &remaining, &done).await?;
+            if !Box::pin(gates.open_turn(&host)).await? {
+                continue;
+            }
             remaining.retain(|left| *left != host);
             self.emit(Kind::BatchStarted { hosts: vec![host.clone()] })?;
             let turn = Turn { round, host: &host, first: done.is_empty(), last: remaining.is_empty() };
             let went_on = match self.batch(play, planned, Some(&turn), vec![host.clone()]).await {
                 Err(halt) if halt.fault == Fault::Stopped && guard.waits_after_turn() => {
-                    return Err(self.end_turn(play, planned, &host, halt).await);
+                    // The guard may have prepared the host's members for a stop, and a script may have stopped them: they return to service first.
+                    self.members.acts_in_turn(&host);
+                    let back = Box::pin(gates.close_turn(&planned.name)).await;
+                    return Err(back.err().into_iter().fold(halt, Halt::joined));
                 }
                 went_on => went_on?,
             };
@@ -91,13 +100,14 @@ impl Engine<'_> {
             if guard.waits_after_turn() {
                 self.members.acts_in_turn(&host);
             }
-            self.back_after_turn(play, planned, &host).await?;
+            Box::pin(gates.close_turn(&planned.name)).await?;
             self.emit(Kind::TurnEnded { host: host.clone() })?;
             if self.progress(|progress| std::mem::take(&mut progress.play_ended)) {
                 return Ok(false);
             }
             done.push(host);
         }
+        gates.look().await;
         Ok(true)
     }
 

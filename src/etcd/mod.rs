@@ -79,7 +79,7 @@ pub use v2_check::{SKIP_CHECK, V2Left, knows_skip_check, skips_v2_check, v2_left
 pub use v2_hidden::{hidden_names, is_unlisted, listing_with_hidden, outermost, v2_is_there};
 pub use v2_keys::{
     Copied, Copy, Removed, V2Folder, V2Key, V2Listing, V2Made, V2Store, copied, copy_found, copy_of, copy_read,
-    first_names, lacks_v2_api, lease_granted, lease_of, v2_auth, v2_listing, v2_made, v2_removed, v2_store,
+    first_names, lacks_v2_api, lease_granted, lease_of, removal_of, v2_auth, v2_listing, v2_made, v2_removed, v2_store,
 };
 pub use version::{
     ClusterVersion, VersionAnswer, VersionFault, from_binary_output, from_tool_output, from_version_body,

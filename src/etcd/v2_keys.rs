@@ -232,6 +232,16 @@ pub fn copy_of(key: &V2Key, lease: Option<u64>, replaces: Option<&str>) -> Value
     })
 }
 
+/// Builds the body of `kv/txn` that removes a key from the v3 store if it has this value.
+#[must_use]
+pub fn removal_of(key: &V2Key) -> Value {
+    let name = coded(&key.key);
+    json!({
+        "compare": [{ "target": "VALUE", "result": "EQUAL", "key": name, "value": coded(&key.value) }],
+        "success": [{ "requestDeleteRange": { "key": name } }],
+    })
+}
+
 /// The state of a key in the v3 store after [`copy_of`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Copied {

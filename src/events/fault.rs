@@ -34,6 +34,8 @@ pub enum Fault {
     OutcomeUnknown,
     /// All members run the new version, but the upgrade is not finished and cannot be undone: 14.
     ForwardOnly,
+    /// A task has left a stop for later that no gate can hold: 15.
+    StopToCome,
     /// Stopped at a safe point at the operator's request: 20.
     Stopped,
 }
@@ -57,6 +59,7 @@ impl Fault {
             Self::QuorumLost => 12,
             Self::OutcomeUnknown => 13,
             Self::ForwardOnly => 14,
+            Self::StopToCome => 15,
             Self::Stopped => 20,
         }
     }
@@ -79,13 +82,14 @@ impl Fault {
             Self::QuorumLost => "quorum lost or not known to hold",
             Self::OutcomeUnknown => "the outcome on a host is not known yet",
             Self::ForwardOnly => "all members are new, but the upgrade is not finished; forward only",
+            Self::StopToCome => "a stop is still to come, and no gate holds it",
             Self::Stopped => "stopped at a safe point",
         }
     }
 
     /// Returns the more serious of two faults: the one that the operator must see first decides the exit code.
     ///
-    /// The state of the cluster comes first, by urgency (12, 11, 13, 10, 14), then a requested stop, then the faults that stopped the run
+    /// The state of the cluster comes first, by urgency (12, 11, 13, 15, 10, 14), then a requested stop, then the faults that stopped the run
     /// itself, and then the faults of single hosts, where unreachable outweighs failed, as in Ansible.
     #[must_use]
     pub fn gravest(self, other: Self) -> Self {
@@ -94,9 +98,10 @@ impl Fault {
 
     fn gravity(self) -> u8 {
         match self {
-            Self::QuorumLost => 14,
-            Self::MemberDown => 13,
-            Self::OutcomeUnknown => 12,
+            Self::QuorumLost => 15,
+            Self::MemberDown => 14,
+            Self::OutcomeUnknown => 13,
+            Self::StopToCome => 12,
             Self::RolledBack => 11,
             Self::ForwardOnly => 10,
             Self::Stopped => 9,

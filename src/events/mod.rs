@@ -20,4 +20,4 @@ pub use sink::{Sink, SinkError};
 pub use state::{
     Backup, Counters, Defragmented, Downgraded, Halt, Rolled, Seen, Standing, State, TaskFailure, Upgraded,
 };
-pub use stream::{Diff, Event, Kind, PathStep, Status, Verdict};
+pub use stream::{Diff, Event, Kind, PathStep, Status, ToCome, Verdict};

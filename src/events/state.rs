@@ -12,7 +12,7 @@ pub use results::{Backup, Defragmented, Downgraded, Rolled, Seen, Upgraded};
 pub use standing::Standing;
 use standing::{InHand, Turns};
 
-use super::{Event, Fault, Kind, Status};
+use super::{Event, Fault, Kind, Status, ToCome};
 
 /// Why the run stopped early.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,6 +62,10 @@ pub struct State {
     pub defragmented: Vec<Defragmented>,
     /// The state of the clusters at the end.
     pub clusters: Vec<Seen>,
+    /// Hosts whose members have stopped without the guard's permission.
+    pub unasked: BTreeSet<String>,
+    /// What may stop members after the run.
+    pub to_come: Vec<ToCome>,
     /// Backups, in order.
     pub backups: Vec<Backup>,
     /// Warnings, in order.
@@ -192,6 +196,8 @@ impl State {
                 out: out.clone(),
                 unguarded: unguarded.clone(),
             }),
+            Kind::StopUnasked { host, .. } => self.unasked.extend([host.clone()]),
+            Kind::StopToCome(stop) => self.to_come.push(stop.clone()),
             Kind::Warning { text } => self.warnings.push(text.clone()),
             Kind::Detached { hosts } => self.detached = Some(hosts.iter().cloned().collect()),
             Kind::HandlersLeft { handler, hosts } => self.left_handlers.push((handler.clone(), hosts.clone())),
@@ -211,6 +217,7 @@ impl State {
             | Kind::ActEnded { .. }
             | Kind::GuardAsked { .. }
             | Kind::StopAsked { .. }
+            | Kind::MemberBack { .. }
             | Kind::LocksTaken { .. }
             | Kind::WayChanged { .. }
             | Kind::ActPlanned { .. }

@@ -57,6 +57,21 @@ pub struct Verdict {
     pub reason: String,
 }
 
+/// Something that may stop a member after the run has ended.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ToCome {
+    /// The host.
+    pub host: String,
+    /// What it is: "a scheduled reboot".
+    pub what: String,
+    /// When it runs, by the host's clock; `None` if it already runs or waits.
+    pub due: Option<jiff::Timestamp>,
+    /// Whether a gate holds the stop until it is the member's turn.
+    pub gated: bool,
+    /// Until when the gate stays, if that is limited.
+    pub gate_until: Option<jiff::Timestamp>,
+}
+
 /// One step of an upgrade path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PathStep {
@@ -174,6 +189,20 @@ pub enum Kind {
         /// Hosts on which the guard was disabled for a task.
         unguarded: Vec<String>,
     },
+    /// A member is back after a stop that waited at its gate.
+    MemberBack {
+        /// The host.
+        host: String,
+    },
+    /// A member has stopped, or may have, without the guard's permission. It is not known whether its cluster kept the quorum.
+    StopUnasked {
+        /// The host.
+        host: String,
+        /// What was observed: "etcd.service has ended".
+        what: String,
+    },
+    /// At the end of the run, something may still stop a member.
+    StopToCome(ToCome),
     /// A task started on the batch's hosts.
     TaskStarted {
         /// The task's name, or its module if it has none.

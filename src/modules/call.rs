@@ -105,6 +105,28 @@ pub trait Fleet: Send + Sync {
         let _ = what;
         Box::pin(std::future::ready(Ok(())))
     }
+
+    /// Asks for permission as [`Fleet::may_stop`] does, for a script whose text may show more about what it stops.
+    fn may_run<'a>(&'a self, what: &'a Stops<'a>, script: Script<'a>) -> BoxFuture<'a, Result<(), Failure>> {
+        let _ = script;
+        self.may_stop(what)
+    }
+
+    /// Whether a shutdown of the host waits for its turn, so that it is not in the way of other members' stops. `scheduled` asks about a shutdown that
+    /// has not started.
+    fn holds_shutdown(&self, host: &str, scheduled: bool) -> bool {
+        let _ = (host, scheduled);
+        false
+    }
+}
+
+/// The commands that a module is about to run.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Script<'a> {
+    /// Their text.
+    pub text: &'a str,
+    /// The folder in which they start, if it is not the usual one.
+    pub folder: Option<&'a str>,
 }
 
 /// What a module is about to stop.

@@ -9,7 +9,7 @@ use crate::transport::BoxFuture;
 use super::arguments::FREE_FORM;
 use super::host_paths::expanded;
 use super::row::{Argument, Row, Shape, joined};
-use super::{Call, Failure, Module, Outcome, stops};
+use super::{Call, Failure, Module, Outcome, Script, stops};
 
 /// The `key=value` words of free-form text that are arguments.
 pub(super) const WORDS: &[&str] =
@@ -127,7 +127,13 @@ pub(super) async fn perform(call: Call<'_>, shown: Value, what: What) -> Result<
     let own_shell = matches!(&what, What::Shell(_, Some(shell)) if !stops::is_of_system(shell));
     let plainly = plainly.with_variables(own_shell || call.probe.host().has_variables());
     for stops in plainly.stops() {
-        call.fleet.may_stop(&stops).await?;
+        let line = match &what {
+            What::Program(argv) => shlex::try_join(argv.iter().map(String::as_str)).unwrap_or_default(),
+            What::Shell(line, _) => line.clone(),
+        };
+        // The input may be a script too.
+        let text = format!("{line}\n{}", call.text("stdin").unwrap_or_default());
+        call.fleet.may_run(&stops, Script { text: &text, folder: call.text("chdir") }).await?;
     }
     let Some(change) = call.change.as_ref() else {
         let reason = "Command would have run if not in check mode";

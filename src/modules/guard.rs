@@ -1,12 +1,18 @@
 //! The guard of a rolling play: it decides which host is next, and whether it may be touched.
 
 mod all;
+pub(super) mod carriers;
+pub(super) mod jobs;
 mod last_words;
+pub(super) mod partial;
+pub(crate) mod search;
 pub(super) mod shutdowns;
+pub(crate) mod unasked;
 pub(super) mod waits;
 
 use crate::events::{Fault, Kind, Verdict};
 use crate::playbook::TaskOrder;
+use crate::remote::GateRule;
 use crate::transport::BoxFuture;
 
 use super::{Failure, Fleet};
@@ -201,6 +207,30 @@ pub trait AnyTask: Send + Sync {
     fn fits<'a>(&'a self, fleet: &'a dyn Fleet, host: &'a str, ask: bool) -> BoxFuture<'a, Result<(), Failure>> {
         let _ = (fleet, host, ask);
         Box::pin(std::future::ready(Ok(())))
+    }
+
+    /// Returns how the gate of a member decides while no run does, if the guard knows.
+    fn gate_rule<'a>(&'a self, fleet: &'a dyn Fleet, host: &'a str, unit: &'a str) -> BoxFuture<'a, Option<GateRule>> {
+        let _ = (fleet, host, unit);
+        Box::pin(std::future::ready(None))
+    }
+
+    /// Returns the files whose change stops a member on the host. In them, `*` matches any text.
+    fn files(&self, fleet: &dyn Fleet, host: &str) -> Vec<String> {
+        let _ = (fleet, host);
+        Vec::new()
+    }
+
+    /// Renews the locks that [`AnyTask::next_to_stop`] has taken in clusters themselves.
+    fn renew_locks<'a>(&'a self, fleet: &'a dyn Fleet) -> BoxFuture<'a, ()> {
+        let _ = fleet;
+        Box::pin(std::future::ready(()))
+    }
+
+    /// Releases the locks that [`AnyTask::next_to_stop`] has taken in clusters themselves.
+    fn release_locks<'a>(&'a self, fleet: &'a dyn Fleet) -> BoxFuture<'a, ()> {
+        let _ = fleet;
+        Box::pin(std::future::ready(()))
     }
 
     /// Returns what may be wrong with the guard's own configuration, after [`AnyTask::fits`] has looked at the hosts.

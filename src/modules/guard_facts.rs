@@ -2,11 +2,13 @@
 
 use serde_json::{Map, json};
 
+use crate::events::Kind;
 use crate::transport::BoxFuture;
 
 use super::guard::OnHost;
+use super::guard::search::Found;
 use super::row::{CheckMode, Row};
-use super::{Call, Failure, Fleet, Module, Outcome};
+use super::{Call, Failure, Module, Outcome};
 
 /// The table row of `guard_facts`.
 pub const ROW: Row = Row {
@@ -25,7 +27,18 @@ impl Module for GuardFacts {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
             let mut units = Vec::new();
-            if let (Some(guards), Some(on)) = (call.fleet.guards(), on_host(call.fleet, call.host).await?) {
+            if let Some(guards) = call.fleet.guards() {
+                let found = Found::on(call.fleet, call.host, &call.fleet.probe(call.host).await?).await?;
+                if let Some(unasked) = &found.unasked {
+                    let text = format!(
+                        "{}: {}, where quorate cannot ask it; {}",
+                        call.host,
+                        unasked.place(),
+                        unasked.advice()
+                    );
+                    (call.say)(Kind::Warning { text })?;
+                }
+                let on = OnHost { host: call.host.to_owned(), units: found.units };
                 for (guard, _, on) in guards.by_guard(call.fleet, &on) {
                     units.extend(on.units.iter().map(|unit| json!({ "guard": guard, "unit": unit })));
                 }
@@ -35,13 +48,4 @@ impl Module for GuardFacts {
             Ok(Outcome { result, ..Outcome::default() })
         })
     }
-}
-
-/// Returns the members on a host, if there are any.
-pub(super) async fn on_host(fleet: &dyn Fleet, host: &str) -> Result<Option<OnHost>, Failure> {
-    let Some((guard, _)) = fleet.guards().and_then(super::AllGuards::for_any_task) else { return Ok(None) };
-    let signs = guard.signs(fleet, host);
-    let found = fleet.probe(host).await?.services(&signs.units, &signs.programs).await?;
-    let units: Vec<String> = found.units.into_iter().map(|(unit, _)| unit).collect();
-    Ok((!units.is_empty()).then(|| OnHost { host: host.to_owned(), units }))
 }

@@ -5,10 +5,10 @@ use serde_json::{Map, Value, json};
 
 use crate::transport::BoxFuture;
 
+use super::guard::search::Found;
 use super::guard::{Cluster, Member, OnHost, Wish};
-use super::guard_facts::on_host;
 use super::row::{CheckMode, Row, RunsOn};
-use super::{Call, Failure, Module, Outcome};
+use super::{Call, Failure, Fleet, Module, Outcome};
 
 /// How many hosts are searched for members at the same time.
 const WIDTH: usize = 50;
@@ -17,7 +17,7 @@ const WIDTH: usize = 50;
 pub const ROW: Row = Row {
     returns: &[(
         "clusters",
-        "each with `name`, `problem`, and `members`: `host`, `unit`, `healthy`, `leader`, `may_stop`, and `why` not or why",
+        "each with `name`, `problem`, and `members`: `host`, `unit`, `healthy`, `leader`, `may_stop`, `why` not or why, and `stop_on_hold`",
     )],
     check: CheckMode::Runs,
     place: RunsOn::Control,
@@ -37,26 +37,59 @@ impl Module for GuardStatus {
                 return Ok(Outcome::default());
             };
             let hosts = call.fleet.hosts();
-            let each: Vec<BoxFuture<'_, _>> = hosts
-                .iter()
-                .map(|host| Box::pin(async { on_host(call.fleet, host).await.ok().flatten() }) as BoxFuture<'_, _>)
-                .collect();
-            let known: Vec<Option<OnHost>> = futures_util::stream::iter(each).buffered(WIDTH).collect().await;
-            let known: Vec<OnHost> = known.into_iter().flatten().collect();
+            let each: Vec<BoxFuture<'_, _>> =
+                hosts.iter().map(|host| Box::pin(search(call.fleet, host)) as BoxFuture<'_, _>).collect();
+            let all: Vec<Option<Searched>> = futures_util::stream::iter(each).buffered(WIDTH).collect().await;
+            let all: Vec<Searched> = all.into_iter().flatten().collect();
+            let known = all.iter().map(|one| OnHost { host: one.host.clone(), units: one.found.asked() });
+            let known: Vec<OnHost> = known.filter(|on| !on.units.is_empty()).collect();
             let wish = Wish { fleet: call.fleet, waiting: &[], known: &known, say: call.say };
-            let clusters: Vec<Value> = guard.clusters(wish).await.iter().map(cluster).collect();
+            let clusters = guard.clusters(wish).await.into_iter().chain(unasked(&all));
+            let clusters: Vec<Value> = clusters.map(|one| cluster(&one, &all)).collect();
             let result = Map::from_iter([("clusters".to_owned(), Value::from(clusters))]);
             Ok(Outcome { result, ..Outcome::default() })
         })
     }
 }
 
-fn cluster(of: &Cluster) -> Value {
-    let members: Vec<Value> = of.members.iter().map(member).collect();
+/// A host with members.
+struct Searched {
+    host: String,
+    found: Found,
+    /// The units whose stops wait at a gate.
+    on_hold: Vec<String>,
+}
+
+async fn search(fleet: &dyn Fleet, host: &str) -> Option<Searched> {
+    let probe = fleet.probe(host).await.ok()?;
+    let found = Found::on(fleet, host, &probe).await.ok().filter(Found::has_members)?;
+    Some(Searched { host: host.to_owned(), found, on_hold: probe.stops_on_hold().await.unwrap_or_default() })
+}
+
+/// Returns the members that no guard can ask, if there are any.
+fn unasked(all: &[Searched]) -> Option<Cluster> {
+    let member = |one: &Searched| {
+        let unasked = one.found.unasked.as_ref()?;
+        Some(Member {
+            host: one.host.clone(),
+            unit: unasked.units.join(", "),
+            health: Err(format!("cannot be asked: {}", unasked.place())),
+            leads: None,
+            may_stop: Err(unasked.advice()),
+            not_asked: true,
+        })
+    };
+    let members: Vec<Member> = all.iter().filter_map(member).collect();
+    (!members.is_empty()).then(|| Cluster { name: "etcd, unknown cluster".to_owned(), members, problem: None })
+}
+
+fn cluster(of: &Cluster, all: &[Searched]) -> Value {
+    let members: Vec<Value> = of.members.iter().map(|one| member(one, all)).collect();
     json!({ "name": of.name, "members": members, "problem": of.problem })
 }
 
-fn member(of: &Member) -> Value {
+fn member(of: &Member, all: &[Searched]) -> Value {
+    let mut on_hold = all.iter().filter(|one| one.host == of.host).flat_map(|one| &one.on_hold);
     let why = match &of.may_stop {
         Ok(why) | Err(why) => why,
     };
@@ -68,5 +101,6 @@ fn member(of: &Member) -> Value {
         "leader": of.leads,
         "may_stop": of.may_stop.is_ok(),
         "why": why,
+        "stop_on_hold": on_hold.any(|held| of.unit.split(", ").any(|unit| unit == held)),
     })
 }

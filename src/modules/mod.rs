@@ -73,7 +73,7 @@ pub mod setup;
 pub mod shell;
 pub mod slurp;
 pub mod stat;
-mod stops;
+pub(crate) mod stops;
 pub mod sysctl;
 pub mod systemd;
 pub mod table;
@@ -94,7 +94,7 @@ pub mod yum_repository;
 
 pub(crate) use call::NOT_ASKED;
 use call::refused;
-pub use call::{Call, Failure, Fleet, Module, Outcome, Stops};
+pub use call::{Call, Failure, Fleet, Module, Outcome, Script, Stops};
 pub(crate) use encrypted::locked_source;
 pub use guard::{After, AllGuards, AnyTask, Ask, Choice, Condition, Guard, Guards, OnHost, Signs, Wish};
 pub use kept::Kept;

@@ -9,7 +9,7 @@ use crate::transport::BoxFuture;
 use super::arguments::FREE_FORM;
 use super::command::LONGEST;
 use super::row::{Argument, CheckMode, Row, Shape};
-use super::{Call, Failure, Module, Outcome, stops};
+use super::{Call, Failure, Module, Outcome, Script, stops};
 
 const ALWAYS: &str = "`raw` always runs the command, as it is; use `command` or `shell`";
 
@@ -47,7 +47,7 @@ impl Module for Raw {
             let own_shell = call.text("executable").is_some_and(|shell| !stops::is_of_system(shell));
             let plainly = stops::by_line(&line).with_variables(own_shell || call.probe.host().has_variables());
             for stops in plainly.stops() {
-                call.fleet.may_stop(&stops).await?;
+                call.fleet.may_run(&stops, Script { text: &line, folder: None }).await?;
             }
             let Some(change) = &call.change else { return Ok(Outcome::default()) };
             let options = RunOptions { deadline: Some(LONGEST), alone: true, ..RunOptions::default() };

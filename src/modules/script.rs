@@ -1,5 +1,7 @@
 //! `script`: copies a script of the control machine to a host, runs it there, and removes it.
 
+use tokio::io::AsyncReadExt as _;
+
 use crate::events::Fault;
 use crate::inventory::{Node, Problem};
 use crate::remote::{Attributes, RemotePath, RunOptions};
@@ -8,6 +10,7 @@ use crate::transport::BoxFuture;
 use super::arguments::{FREE_FORM, is_template};
 use super::attributes::{check_written, remote_path};
 use super::command::{LONGEST, line};
+use super::deliver::Content;
 use super::row::{Argument, NamedBy, RoleFile, Row, Shape};
 use super::{Call, Failure, Module, Outcome, Stops, copy, local, raw};
 
@@ -59,7 +62,8 @@ impl Module for Script {
             let (name, rest) = first_word(&line).ok_or_else(|| wrong(format!("unclosed quote in `{line}`")))?;
             let source = local::find(call.playbook_dir, "files", &name)?;
             let content = copy::source(&call, &source, true).await?;
-            call.fleet.may_stop(&Stops::Unknown).await?;
+            let text = text_of(&content, &source).await;
+            call.fleet.may_run(&Stops::Unknown, super::Script { text: &text, folder: call.text("chdir") }).await?;
             let Some(change) = &call.change else {
                 if creates.is_some() || removes.is_some() {
                     return Ok(Outcome { changed: true, ..Outcome::default() });
@@ -87,6 +91,19 @@ impl Module for Script {
             Ok(done)
         })
     }
+}
+
+/// Returns the text of a script, as far as it is read for the guard; nothing for a compiled program.
+async fn text_of(content: &Content, source: &std::path::Path) -> String {
+    const CAP: u64 = 1024 * 1024;
+    let mut bytes = Vec::new();
+    if let Content::Decrypted { bytes: decrypted, .. } = content {
+        bytes.extend_from_slice(decrypted);
+    } else if let Ok(file) = tokio::fs::File::open(source).await {
+        // The upload reports a file that cannot be read.
+        let _ = file.take(CAP).read_to_end(&mut bytes).await;
+    }
+    String::from_utf8_lossy(bytes.split(|byte| *byte == 0).next().unwrap_or_default()).into_owned()
 }
 
 /// Splits a command line after its first word, which is returned without quotes; the rest stays as it is. Returns nothing if a quote is not closed.

@@ -1,6 +1,15 @@
 //! Which units or host a command obviously stops, judged by its words.
 
+mod commands;
+mod effects;
+mod files;
+mod sudo;
+
 use super::Stops;
+
+pub(crate) use effects::Effects;
+pub(crate) use files::{touches, written_by};
+pub(crate) use sudo::Allows;
 
 /// Commands that take the host down.
 const HOST: [&str; 4] = ["reboot", "poweroff", "halt", "shutdown"];

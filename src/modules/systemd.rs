@@ -14,7 +14,7 @@ use crate::remote::{Change, RemotePath, UnitAction, UnitState};
 use crate::transport::BoxFuture;
 
 use super::row::{Argument, Retry, Row, Shape};
-use super::{Call, Failure, Module, Outcome, Stops};
+use super::{Call, Failure, Module, Outcome, Script, Stops};
 
 /// The margin added to the unit's own timeouts, for the response time of systemd on a loaded host.
 const MARGIN: Duration = Duration::from_secs(30);
@@ -100,21 +100,33 @@ async fn one(call: &Call<'_>, name: &str, wish: &Wish<'_>, idle: bool) -> Result
         return Err(Failure::new(Fault::Failed, msg).with(result));
     }
     let steps = steps(&unit, wish, call.attempt > 1);
-    if steps.iter().any(|step| matches!(step, UnitAction::Stop | UnitAction::Restart)) {
+    if let Some(step) = steps.iter().find(|step| is_job(**step)) {
         let (id, program) = (unit.get("Id"), unit.binary());
         let id = if id.is_empty() { name } else { id };
-        call.fleet.may_stop(&Stops::Unit(id, program.as_ref().map(RemotePath::name))).await?;
+        let stops = match step {
+            UnitAction::Stop | UnitAction::Restart => Stops::Unit(id, program.as_ref().map(RemotePath::name)),
+            // A unit may conflict with a member, or run a script.
+            _ => Stops::Unknown,
+        };
+        let mut text = format!("systemctl {} '{id}'", step.verb());
+        if unit.kind() == "oneshot" && *step != UnitAction::Stop {
+            text.extend(unit.exec_start().iter().map(|command| format!("\n{}", command.argv.join(" "))));
+        }
+        call.fleet.may_run(&stops, Script { text: &text, folder: None }).await?;
     }
     if let Some(change) = &call.change {
         let change = patient(change, &unit);
         for step in &steps {
-            let lasting =
-                matches!(step, UnitAction::Start | UnitAction::Stop | UnitAction::Restart | UnitAction::Reload);
-            let done = change.unit(name, *step, lasting && call.flag("no_block")).await;
+            let done = change.unit(name, *step, is_job(*step) && call.flag("no_block")).await;
             done.map_err(|error| Failure { result: result.clone(), ..Failure::from(error) })?;
         }
     }
     Ok(Outcome { changed: !steps.is_empty(), result, ..Outcome::default() })
+}
+
+/// Whether systemd queues a job for the step.
+fn is_job(step: UnitAction) -> bool {
+    matches!(step, UnitAction::Start | UnitAction::Stop | UnitAction::Restart | UnitAction::Reload)
 }
 
 /// Returns the same write access, with a time limit that covers the unit's own timeouts.

@@ -22,7 +22,8 @@ mod transaction;
 pub use change::{Attributes, Change, Permit, UnitAction};
 #[expect(deprecated, reason = "programs that were written for earlier releases use these names")]
 pub use former::{KeptWindow, Window, WindowEnd, WindowState};
-pub use gate::{AtGate, GateOrder};
+pub use gate::{AtGate, GateOrder, GateRule};
+pub(crate) use gate::{Gate, GateAnswer};
 pub use heard::Heard;
 pub use host::{Become, RemoteError, RemoteHost};
 pub use http::{HttpError, HttpErrorKind, HttpRequest, HttpResponse, Scheme, Sink as HttpSink, Tls};
@@ -30,6 +31,7 @@ pub use job::{Ran, RunOptions};
 pub use lock::{Fence, Held, Holder, Lock, Renewed};
 pub use path::RemotePath;
 pub(in crate::remote) use probe::check_unit_name;
+pub(crate) use probe::{Apart, Coming, Pending, PendingKind, Rights, Runtime};
 pub use probe::{
     Assignment, Content, ExecStart, Expanded, Leaves, Listing, Outlook, Patch, Piece, Probe, Process, Reading,
     SURROUNDINGS, Section, ServiceText, Services, Space, Specifiers, Stat, Streamed, UnitState, WordEdit, WordPlace,

@@ -69,6 +69,7 @@ impl Watch {
             Kind::StopAsked { host, verdict } if verdict.may => {
                 self.by_task.insert(host.clone(), now);
             }
+            Kind::MemberBack { host } => self.back_from_task(host, now),
             Kind::GoAlone { hosts } => {
                 let before = std::mem::replace(&mut self.alone, hosts.clone());
                 before.iter().filter(|host| !hosts.contains(host)).for_each(|host| self.back_from_task(host, now));

@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 use super::hosts::{named, together};
 use super::lost;
 use super::style::{Style, Tone};
-use super::value::{block, line, lines, of_cluster, of_result, of_way};
+use super::value::{block, line, lines, of_cluster, of_result, of_stop_to_come, of_unasked, of_way};
 use crate::events::{Event, Kind, Seen, Sink, SinkError, Status};
 
 /// How often the counter of answers turns.
@@ -203,6 +203,13 @@ impl<W: Write + Send> Folded<W> {
             Kind::ClusterSeen { cluster, members, out, unguarded } => {
                 let (cluster, out, unguarded) = (cluster.clone(), out.clone(), unguarded.clone());
                 self.clusters.push_str(&of_cluster(&Seen { cluster, members: *members, out, unguarded }));
+                Ok(())
+            }
+            Kind::StopUnasked { host, what } => {
+                self.out.write_all((self.style.paint(Tone::Warning, &of_unasked(host, what)) + "\n").as_bytes())
+            }
+            Kind::StopToCome(stop) => {
+                self.clusters.push_str(&of_stop_to_come(stop));
                 Ok(())
             }
             Kind::Detached { hosts } => {

@@ -40,7 +40,7 @@ impl Short {
             what: what(&state, events),
             result: result(&state, goes_on),
             changed: changed(&state, events),
-            down: how_long(&down),
+            down: how_long(&down, &unasked(&state)),
             served: served(&state, events, &down),
             next: next(&state, goes_on),
         }
@@ -142,7 +142,11 @@ fn named(hosts: &BTreeSet<&str>) -> String {
     }
 }
 
-fn how_long(down: &[Downtime]) -> String {
+fn unasked(state: &State) -> BTreeSet<&str> {
+    state.unasked.iter().map(String::as_str).collect()
+}
+
+fn how_long(down: &[Downtime], unasked: &BTreeSet<&str>) -> String {
     let of = |known: Known| down.iter().filter(move |one| one.known == known);
     let hosts = |known: Known| of(known).map(|one| one.host.as_str()).collect::<BTreeSet<_>>();
     let took = |one: &Downtime| one.to.saturating_sub(one.from);
@@ -165,6 +169,9 @@ fn how_long(down: &[Downtime]) -> String {
     if !lost.is_empty() {
         parts.push(format!("{} not seen to come back", named(&lost)));
     }
+    if !unasked.is_empty() {
+        parts.push(format!("{} for an unknown time", named(unasked)));
+    }
     if parts.is_empty() { "no member was stopped".to_owned() } else { parts.join("; ") }
 }
 
@@ -179,6 +186,9 @@ fn served(state: &State, events: &[Event], down: &[Downtime]) -> String {
     match state.worst() {
         Some(Fault::QuorumLost) => "the cluster lost its quorum, or it is not known to have one".to_owned(),
         _ if !unguarded.is_empty() => format!("not known: the guard was off on {}", named(&unguarded)),
+        _ if !state.unasked.is_empty() => {
+            format!("not known: the guard was not asked about a stop on {}", named(&unasked(state)))
+        }
         _ if too_small && !down.is_empty() => {
             let whole: Duration = down.iter().map(|one| one.to.saturating_sub(one.from)).sum();
             format!("no, for {}: the cluster is too small to go on without a member", duration(whole))
@@ -204,6 +214,10 @@ fn next(state: &State, goes_on: bool) -> String {
     match state.ended {
         Some(20) if halted.is_some() => format!("the job's timer starts it again; or {again}"),
         Some(0) if state.check => "run it without --check to apply the changes".to_owned(),
+        Some(0) if !state.to_come.is_empty() => {
+            let hosts = named(&state.to_come.iter().map(|stop| stop.host.as_str()).collect());
+            format!("a stop may still come on {hosts}; `quorate report {run}` says which")
+        }
         Some(0) if state.left_handlers.is_empty() => "nothing is left to do".to_owned(),
         Some(_) => format!("see why with `quorate report {run}`, then {again}"),
         None if goes_on => "wait for its end".to_owned(),

@@ -1,6 +1,6 @@
 //! Results formatted for people: indented lines, command output as separate lines, and long texts cut in the middle.
 
-use crate::events::Seen;
+use crate::events::{Seen, ToCome};
 use serde_json::{Map, Value};
 
 use crate::report::escape::{escaped, escaped_line};
@@ -157,4 +157,21 @@ pub(super) fn of_cluster(seen: &Seen) -> String {
         text.push_str(&format!("    guard disabled (quorate_guard: none) on {}\n", named(unguarded, false)));
     }
     text
+}
+
+/// Describes a stop that the guard was not asked about.
+pub(super) fn of_unasked(host: &str, what: &str) -> String {
+    format!("[WARNING]: {}: {} without the guard's permission", line(host), line(what))
+}
+
+/// Describes what may still stop a member, as a line of the recap.
+pub(super) fn of_stop_to_come(stop: &ToCome) -> String {
+    let time = |time: jiff::Timestamp| time.strftime("%F %T UTC");
+    let due = stop.due.map(|due| format!(", at {}", time(due))).unwrap_or_default();
+    let gate = match (stop.gated, stop.gate_until) {
+        (true, Some(until)) => format!("; a gate keeps members from stopping together until {}", time(until)),
+        (true, None) => String::new(),
+        (false, _) => "; no gate can hold it".to_owned(),
+    };
+    format!("  still to come on {}: {}{due}{gate}\n", line(&stop.host), line(&stop.what))
 }

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, clippy::expect_used, reason = "a test stops at the first unexpected result")]
 
 mod background;
+mod cluster;
 mod doubts;
 mod facts;
 mod fixture;

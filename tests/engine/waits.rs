@@ -11,7 +11,7 @@ use quorate::transport::{
     ByteStream, ConnectError, Connector, Exec, ExecError, ExitStatus, Output, Session, Stdin, Target,
 };
 
-use super::members::words;
+use super::cluster::words;
 use super::*;
 
 const VARS: &str = "quorate_guards={'x': {'unit': 'db', 'ask': 'state', 'may_stop': 'answer.stdout != \"needed\"', \
@@ -130,6 +130,8 @@ impl Hosts {
                 String::new()
             }
             "see whether the member is drained" if self.world().drained.contains(host) => "drained\n".to_owned(),
+            "ask what is still to come" => format!("\n{}host 1 1 running\n", words[4]),
+            command if command.contains("the gate before stops") => "free\n".to_owned(),
             "look for members of a cluster" => "user 0\nup db.service\n".to_owned(),
             command if command.contains("about to go down") => format!("{}\n{}", self.future(host), self.shown(host)),
             command if command.starts_with("take the lock") => "taken\n".to_owned(),

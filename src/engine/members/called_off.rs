@@ -2,19 +2,17 @@
 
 use crate::events::{Fault, Kind};
 use crate::modules::{Failure, OnHost, Wish};
-use crate::playbook::Play;
 
 use super::super::execute::Engine;
 use super::super::halt::Halt;
-use super::super::run::Planned;
 use super::Members;
-use super::queue::Asker;
+use super::asker::Asker;
 
 impl Members {
     /// Whether more members wait for permission than the guard is being asked about.
     pub(in crate::engine) fn more_wait(&self) -> bool {
         let state = self.state();
-        state.asking && state.waiting.iter().any(|on| !state.asked_about.contains(on))
+        state.asking && state.may_ask().iter().any(|on| !state.asked_about.contains(on))
     }
 
     /// Whether a task of this host has stopped a member that may still be down: the host's next tasks may start it.
@@ -25,7 +23,7 @@ impl Members {
 
     /// Whether these members have the guard's permission to stop.
     fn may_stop(&self, on: &OnHost) -> bool {
-        self.state().holder.as_ref() == Some(on)
+        self.state().chosen.as_ref() == Some(on)
     }
 }
 
@@ -62,16 +60,6 @@ impl Engine<'_> {
                 Halt { reason: format!("asked to stop while waiting: {}", halt.reason), ..stop }
             }
             _ => halt,
-        }
-    }
-
-    /// Ends the turn of a host early, because the run was asked to stop. The guard may have prepared the host's members for a stop, and a script may have
-    /// stopped them: they return to service first.
-    pub(in crate::engine) async fn end_turn(&self, play: &Play, planned: &Planned, host: &str, halt: Halt) -> Halt {
-        self.members.acts_in_turn(host);
-        match self.back_after_turn(play, planned, host).await {
-            Ok(()) => halt,
-            Err(other) => halt.joined(other),
         }
     }
 }

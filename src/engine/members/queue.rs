@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use crate::events::{Fault, Kind, Verdict};
-use crate::modules::{After, AnyTask, Choice, Failure, OnHost, Wish};
+use crate::modules::{After, Choice, Failure, OnHost, Wish};
 use crate::remote::Lock;
 
-use super::super::execute::Engine;
-use super::super::fleet::PlayFleet;
 use super::super::halt::{Halt, after_a_no};
-use super::{Down, Members};
+use super::asker::Asker;
+use super::{Down, Members, State};
 
 /// How long to wait for other hosts that run the same task. Of several hosts, the guard chooses the leader's last, which avoids an election.
 const OTHERS: Duration = Duration::from_millis(200);
@@ -21,11 +20,16 @@ const ANOTHER_RUN: Duration = Duration::from_secs(2);
 struct Ticket<'m> {
     members: &'m Members,
     on: &'m OnHost,
+    by: &'m str,
 }
 
 impl Drop for Ticket<'_> {
     fn drop(&mut self) {
-        self.members.state().waiting.retain(|waiting| waiting != self.on);
+        let mut state = self.members.state();
+        if let Some(at) = state.waiting.iter().position(|(on, by)| on == self.on && by == self.by) {
+            state.waiting.remove(at);
+        }
+        drop(state);
         self.members.changed.notify_waiters();
     }
 }
@@ -46,22 +50,46 @@ enum Stand<'m> {
     /// The task must ask the guard.
     Asks(Asking<'m>),
     Waits,
+    /// The stop no longer waits at its gate.
+    Gone,
     /// No more permissions are given.
     Closed,
 }
 
+/// For a stop that already waits at a gate: whether it still does.
+pub(super) type Needed<'a> = Option<&'a (dyn Fn() -> bool + Sync)>;
+
+impl State {
+    /// Returns the waiting members that the guard may be asked about, one request for each host. While a member is down, only its host may ask, for
+    /// others that its tasks stop too: the guard decides about those.
+    pub(super) fn may_ask(&self) -> Vec<OnHost> {
+        let mut all: Vec<OnHost> = Vec::new();
+        for (on, by) in &self.waiting {
+            let is_beside =
+                |holder: &OnHost| holder.host == on.host && !holder.units.iter().any(|unit| on.units.contains(unit));
+            let is_free = self.holders.iter().all(is_beside) && self.down.iter().all(|down| down.by == *by);
+            if is_free && !all.iter().any(|other| other.host == on.host) {
+                all.push(on.clone());
+            }
+        }
+        all
+    }
+}
+
 impl Members {
-    fn stand(&self, on: &OnHost, by: &str) -> Stand<'_> {
+    fn stand(&self, on: &OnHost, is_needed: bool) -> Stand<'_> {
         let mut state = self.state();
         if state.closed.is_some() {
             return Stand::Closed;
         }
-        if state.holder.as_ref() == Some(on) {
+        if let Some(chosen) = state.chosen.take_if(|chosen| chosen == on) {
+            state.holders.push(chosen);
             return Stand::May;
         }
-        // A host that has left a member down itself may ask: the guard reports that member.
-        let free = state.holder.is_none() && state.down.iter().all(|down| down.by == by);
-        if state.asking || !free {
+        if !is_needed && !state.asking {
+            return Stand::Gone;
+        }
+        if state.asking || state.chosen.is_some() || !state.may_ask().contains(on) {
             return Stand::Waits;
         }
         state.asking = true;
@@ -69,66 +97,52 @@ impl Members {
     }
 
     /// Notes that these members are back, so that the next one may be stopped.
-    fn is_back(&self, on: &OnHost) {
+    pub(super) fn mark_back(&self, on: &OnHost) {
         let mut state = self.state();
-        state.holder.take_if(|holder| holder == on);
+        state.holders.retain(|holder| holder != on);
         state.down.retain(|down| down.on != *on);
         state.freed.retain(|freed| freed != on);
         drop(state);
         self.changed.notify_waiters();
     }
 
-    fn is_left_down(&self, on: &OnHost, by: &str, task: &str) {
+    fn mark_down(&self, down: Down) {
         let mut state = self.state();
-        state.holder.take_if(|holder| holder == on);
-        if !state.down.iter().any(|down| down.on == *on) {
-            state.down.push(Down { on: on.clone(), by: by.to_owned(), task: task.to_owned() });
+        state.holders.retain(|holder| *holder != down.on);
+        match state.down.iter_mut().find(|known| known.on == down.on) {
+            Some(known) => known.may_return = down.may_return,
+            None => state.down.push(down),
         }
         drop(state);
         self.changed.notify_waiters();
     }
 }
 
-/// A task that wants to stop members, and the host that it runs for.
-#[derive(Clone, Copy)]
-pub(super) struct Asker<'a> {
-    pub(super) guard: &'a dyn AnyTask,
-    /// The name of the lock on the cluster's hosts.
-    pub(super) lock: Option<&'static str>,
-    /// Access to all hosts, as root.
-    pub(super) fleet: PlayFleet<'a>,
-    pub(super) by: &'a str,
-    pub(super) task: &'a str,
-}
-
 impl Asker<'_> {
-    fn engine(&self) -> &Engine<'_> {
-        self.fleet.engine
-    }
-
-    /// Waits until these members may be stopped. With `patient`, for a task that is already running, also waits until another run has released the
-    /// cluster's lock.
-    pub(super) async fn turn(&self, on: &OnHost, patient: bool) -> Result<(), Failure> {
-        let members = &self.engine().members;
+    /// Waits until these members may be stopped. A stop at a gate also waits until another run has released the cluster's lock. Returns whether the
+    /// turn was still `needed`.
+    pub(super) async fn turn(&self, on: &OnHost, needed: Needed<'_>) -> Result<bool, Failure> {
+        let (members, patient) = (&self.engine().members, needed.is_some());
         {
             let mut state = members.state();
-            state.waiting.push(on.clone());
+            state.waiting.push((on.clone(), self.by.to_owned()));
             state.asked = true;
         }
-        let _ticket = Ticket { members, on };
+        let _ticket = Ticket { members, on, by: self.by };
         loop {
             let mut changed = std::pin::pin!(members.changed.notified());
             changed.as_mut().enable();
-            match members.stand(on, self.by) {
-                Stand::May => return Ok(()),
+            match members.stand(on, needed.is_none_or(|needed| needed())) {
+                Stand::May => return Ok(true),
+                Stand::Gone => return Ok(false),
                 Stand::Closed => return Err(self.not_begun(on).await),
                 Stand::Waits => changed.await,
                 Stand::Asks(asking) => {
-                    let answer = self.ask(on, patient).await;
+                    let answer = Box::pin(self.ask(on, patient)).await;
                     match answer {
                         Ok(chosen) => {
                             let mut state = members.state();
-                            (state.holder, state.told_locked) = (Some(chosen), false);
+                            (state.chosen, state.told_locked) = (Some(chosen), false);
                         }
                         Err(halt)
                             if patient && halt.fault == Fault::Locked && self.engine().stop_if_asked().is_ok() =>
@@ -136,7 +150,8 @@ impl Asker<'_> {
                             // Warn once, although the other run's last sign of life is different each time.
                             if !std::mem::replace(&mut members.state().told_locked, true) {
                                 let whose = &halt.reason;
-                                let text = format!("{whose}; the waiting stop proceeds when that run has ended");
+                                let text =
+                                    format!("{whose}; the waiting stop gets its turn from that run, or after it");
                                 self.engine().warn_once(text);
                             }
                             drop(asking);
@@ -174,21 +189,30 @@ impl Asker<'_> {
             let known = engine.members.known();
             let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(&freed), known: &known, say: &say };
             // A member that does not come back is reported by the guard, which finds it missing.
-            let _ = self.guard.back(wish).await;
+            tokio::select! {
+                _ = self.guard.back(wish) => {}
+                () = engine.interrupt.stopping() => {}
+            }
         }
         self.look_for_members().await;
         let known = engine.members.known();
-        let waiting: Vec<OnHost> = engine.members.state().waiting.clone();
+        let waiting: Vec<OnHost> = engine.members.state().may_ask();
         engine.members.state().asked_about.clone_from(&waiting);
         let wish = Wish { fleet: &self.fleet, waiting: &waiting, known: &known, say: &say };
         if let Some(lock) = self.lock.and_then(Lock::named) {
-            self.lock_cluster(on, wish, &lock).await?;
+            // The guard chooses from the cluster of the first.
+            self.lock_cluster(waiting.first().unwrap_or(on), wish, &lock).await?;
         }
         engine.locks_hold().await?;
+        let cluster: Vec<String> = match self.lock {
+            Some(_) => engine.locks.held().keys().cloned().collect(),
+            None => known.iter().map(|on| on.host.clone()).collect(),
+        };
+        self.put_gates_on(&cluster).await.map_err(|failure| Halt::of_failure(&failure))?;
         let changed = begun || engine.progress(|progress| progress.changed);
         // As in a rolling play, a "no" before the first change is a refusal.
         let meant = |fault: Fault| match fault {
-            Fault::Unreachable | Fault::HostKey => fault,
+            Fault::Unreachable | Fault::HostKey | Fault::Locked => fault,
             _ if changed => fault,
             _ => Fault::Refused,
         };
@@ -252,6 +276,54 @@ impl Asker<'_> {
         Ok(())
     }
 
+    /// Ends the turn of members that are back.
+    async fn end_turn(&self, on: &OnHost) {
+        let engine = self.engine();
+        // This arms their gates again. The guard reports a host that does not answer.
+        let _ = engine.look_at_gates(&on.host, false).await;
+        let is_last = {
+            let state = engine.members.state();
+            state.holders.iter().chain(state.down.iter().map(|down| &down.on)).all(|other| other == on)
+        };
+        if is_last {
+            self.guard.release_locks(&self.fleet).await;
+        }
+        engine.members.mark_back(on);
+    }
+
+    fn leave_down(&self, on: &OnHost, may_return: bool) {
+        let (by, task) = (self.by.to_owned(), self.task.to_owned());
+        self.engine().members.mark_down(Down { on: on.clone(), by, task, may_return });
+    }
+
+    pub(super) async fn is_back_within(&self, on: &OnHost, time: Duration) -> bool {
+        let (known, say) = (self.engine().members.known(), |kind: Kind| self.engine().told(kind));
+        let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
+        matches!(tokio::time::timeout(time, self.guard.back(wish)).await, Ok(Ok(After::Back)))
+    }
+
+    /// Waits briefly for members that were ended past systemd, which therefore cannot say whether they will start. Otherwise they count as left down.
+    pub(super) async fn settle_within(&self, on: &OnHost, time: Duration) {
+        if self.is_back_within(on, time).await {
+            self.end_turn(on).await;
+        } else {
+            self.leave_down(on, true);
+        }
+    }
+
+    /// Waits for the members that are still down when their host has no more tasks. Fails unless all come back.
+    pub(in crate::engine) async fn settle_last(&self) -> Result<(), Halt> {
+        let members = &self.engine().members;
+        let down = members.state().down.clone();
+        for down in down.iter().filter(|down| down.may_return) {
+            // A failure ends the permissions, with its reason.
+            let _ = Asker { by: &down.by, task: &down.task, ..*self }.settle(&down.on, || true).await;
+            members.goes_on()?;
+        }
+        let stays = members.state().down.iter().any(|now| down.iter().any(|before| before.on == now.on));
+        if stays { Err(members.left_down()) } else { Ok(()) }
+    }
+
     /// Waits until the members that had permission are back. Members that are still stopped when the task has ended count as left down.
     pub(super) async fn settle(&self, on: &OnHost, is_over: impl Fn() -> bool) -> Result<(), Failure> {
         let (engine, say) = (self.engine(), |kind: Kind| self.engine().told(kind));
@@ -261,11 +333,11 @@ impl Asker<'_> {
             let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
             match self.guard.back(wish).await {
                 Ok(After::Back) => {
-                    engine.members.is_back(on);
+                    self.end_turn(on).await;
                     return Ok(());
                 }
                 Ok(After::Stopped) if over => {
-                    engine.members.is_left_down(on, self.by, self.task);
+                    self.leave_down(on, false);
                     return Ok(());
                 }
                 Ok(After::Stopped) => tokio::time::sleep(OTHERS).await,

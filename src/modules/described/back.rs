@@ -3,9 +3,11 @@
 use std::time::{Duration, Instant};
 
 use crate::events::{Fault, Kind};
+use crate::modules::guard::carriers::Carriers;
+use crate::modules::guard::jobs::is_changing;
 use crate::modules::guard::{After, Wish, last_words};
 use crate::modules::{Failure, Fleet};
-use crate::remote::{Probe, UnitState};
+use crate::remote::{Probe, RemotePath, UnitState};
 
 use super::member::Seen;
 use super::{Described, judge};
@@ -28,11 +30,9 @@ enum Now {
 }
 
 impl Now {
-    fn of(state: &UnitState, starts: u32) -> Self {
-        if !matches!(state.get("Job"), "" | "0") {
-            return Self::Changes;
-        }
+    fn of(state: &UnitState, starts: u32, is_changing: bool) -> Self {
         match state.active_state() {
+            _ if is_changing => Self::Changes,
             "inactive" => Self::Stopped,
             "failed" => Self::Gone(format!("systemd reports failed ({})", state.result())),
             _ if state.n_restarts().unwrap_or_default() >= starts + STARTS => Self::Gone("it keeps exiting".to_owned()),
@@ -61,7 +61,12 @@ impl Described {
                 Err(failure) => return Err(failure),
             };
             let first = *starts.get_or_insert(state.n_restarts().unwrap_or_default());
-            match Now::of(&state, first) {
+            let now = match Now::of(&state, first, is_changing(&probe, &state).await) {
+                Now::Stopped if Carriers::has(wish.fleet, unit) && probe.members(&[], &[]).await?.1.runs() => Now::Runs,
+                Now::Runs if !has_files(&probe, &member.files()?).await? => Now::Stopped,
+                now => now,
+            };
+            match now {
                 Now::Stopped => return Ok(After::Stopped),
                 Now::Gone(how) => return Err(self.gone((wish, &probe), host, unit, &how).await),
                 Now::Changes => why = format!("systemd reports {} ({})", state.active_state(), state.sub_state()),
@@ -125,6 +130,17 @@ impl Described {
     }
 }
 
+/// Whether one of the member's files is there, if it has any: a static pod is stopped by moving its manifest away.
+async fn has_files(probe: &Probe, files: &[String]) -> Result<bool, Failure> {
+    for file in files {
+        let Some(path) = RemotePath::from_absolute(file) else { return Ok(true) };
+        if probe.is_there(&path).await? {
+            return Ok(true);
+        }
+    }
+    Ok(files.is_empty())
+}
+
 async fn state(fleet: &dyn Fleet, host: &str, unit: &str) -> Result<(Probe, UnitState), Failure> {
     let probe = fleet.probe(host).await?.once();
     let state = probe.unit(unit).await?;
@@ -137,7 +153,7 @@ mod tests {
 
     #[test]
     fn a_unit_without_a_main_process_is_judged_by_its_state() {
-        let of = |text: &str| match Now::of(&UnitState::from_show(text), 0) {
+        let of = |text: &str| match Now::of(&UnitState::from_show(text), 0, text.contains("Job=")) {
             Now::Stopped => "stopped",
             Now::Gone(_) => "gone",
             Now::Runs => "runs",

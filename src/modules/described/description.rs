@@ -8,7 +8,7 @@ use crate::playbook::{Expression, Templates};
 use super::shipped;
 
 /// The keys of a description.
-const KEYS: [&str; 12] = [
+const KEYS: [&str; 15] = [
     "unit",
     "ask",
     "url",
@@ -17,6 +17,9 @@ const KEYS: [&str; 12] = [
     "leader",
     "cluster",
     "stay",
+    "members",
+    "files",
+    "peer_port",
     "drain",
     "revive",
     "ask_timeout",
@@ -90,6 +93,12 @@ pub(super) struct Description {
     pub(super) cluster: Option<Expression>,
     /// How many members must stay; if nothing is said, all others must be healthy, and a majority.
     pub(super) stay: Option<Stay>,
+    /// A command that prints the cluster's members, one in each line.
+    pub(super) members: Option<Node>,
+    /// Files whose change restarts the member.
+    pub(super) files: Vec<Node>,
+    /// The port through which each member is connected to all others.
+    pub(super) peer_port: Option<Node>,
     /// A command that runs on a member before it stops.
     pub(super) drain: Option<Node>,
     /// A command that runs on a member once it has started.
@@ -198,7 +207,7 @@ impl Reader<'_> {
             self.problems.push(problem);
         }
         let get = |key: &str| entries.iter().find(|entry| entry.key == key).map(|entry| &entry.value);
-        let units = get("unit").map(|node| self.units(node)).unwrap_or_default();
+        let units = get("unit").map(|node| self.texts(node, "unit")).unwrap_or_default();
         if get("unit").is_none() {
             let help = "the systemd unit of a member, such as `unit: mariadb.service`";
             self.problems.push(Problem::new(place, format!("the guard `{name}` needs a `unit`")).help(help));
@@ -224,6 +233,12 @@ impl Reader<'_> {
             let message = "`stay` must be a number, a share such as `50%`, or `majority`";
             self.problems.push(Problem::new(&node.place, message));
         }
+        let members = get("members").and_then(|node| self.text(node, "members"));
+        let files = get("files").map(|node| self.texts(node, "files")).unwrap_or_default();
+        let peer_port = get("peer_port").and_then(|node| match node.value {
+            NodeValue::Int(..) => Some(node.clone()),
+            _ => self.text(node, "peer_port"),
+        });
         let drain = get("drain").and_then(|node| self.text(node, "drain"));
         let revive = get("revive").and_then(|node| self.text(node, "revive"));
         let ask_timeout = self.seconds(get("ask_timeout"), ASK_TIMEOUT);
@@ -241,6 +256,9 @@ impl Reader<'_> {
             leader,
             cluster,
             stay,
+            members,
+            files,
+            peer_port,
             drain,
             revive,
             ask_timeout,
@@ -248,12 +266,13 @@ impl Reader<'_> {
         })
     }
 
-    fn units(&mut self, node: &Node) -> Vec<Node> {
+    /// Reads a text, or a list of texts.
+    fn texts(&mut self, node: &Node, key: &str) -> Vec<Node> {
         let all = node.as_sequence().unwrap_or(std::slice::from_ref(node));
         if all.is_empty() {
-            self.problems.push(Problem::new(&node.place, "`unit` is empty"));
+            self.problems.push(Problem::new(&node.place, format!("`{key}` is empty")));
         }
-        all.iter().filter_map(|unit| self.text(unit, "unit")).collect()
+        all.iter().filter_map(|one| self.text(one, key)).collect()
     }
 
     /// Reads a text, which may have templates.

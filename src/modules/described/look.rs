@@ -10,6 +10,7 @@ use super::Described;
 use super::description::Description;
 use super::member::{Member, Seen};
 use crate::events::Fault;
+use crate::modules::guard::carriers::Carriers;
 use crate::modules::guard::{OnHost, Wish, fits_one};
 use crate::modules::{Failure, Fleet};
 use crate::remote::Probe;
@@ -54,10 +55,17 @@ impl Described {
         if let Some(units) = kept.lock().get(&key) {
             return Ok(units.clone());
         }
-        let found = probe.services(&self.member(fleet, host)?.units()?, &[]).await?;
+        let (found, apart) = probe.members(&self.member(fleet, host)?.units()?, &[]).await?;
+        Carriers::note(fleet, &apart.carriers);
         let units: Vec<String> = found.units.into_iter().map(|(unit, _)| unit).collect();
         kept.lock().insert(key, units.clone());
         Ok(units)
+    }
+
+    /// Whether the host has a member, or has not been searched.
+    pub(super) fn may_have_member(&self, fleet: &dyn Fleet, host: &str) -> bool {
+        let key = (self.name.clone(), host.to_owned());
+        fleet.kept().of::<Units>().lock().get(&key).is_none_or(|units| !units.is_empty())
     }
 
     /// Says that none of the hosts that were searched has a member, if so: the unit may be misspelt, or not be installed yet.

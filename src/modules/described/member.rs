@@ -5,7 +5,9 @@ use std::sync::Arc;
 use serde_json::{Map, Value, json};
 
 use crate::events::Fault;
-use crate::inventory::{Node, Problem};
+use crate::inventory::{Node, NodeValue, Problem};
+use crate::modules::guard::carriers::Carriers;
+use crate::modules::guard::shutdowns::unless_held;
 use crate::modules::web::{Surroundings, Target};
 use crate::modules::{Failure, Fleet};
 use crate::playbook::{Expression, Scope, Templates, Variable};
@@ -134,7 +136,8 @@ impl Member<'_> {
     pub(super) fn has_variables(&self) -> Result<(), Failure> {
         let Description { units, question, healthy, may_stop, leader, cluster, drain, revive, .. } = &**self.of;
         let (Question::Command(asked) | Question::Url(asked)) = question;
-        let texts = units.iter().chain([asked]).chain(drain).chain(revive);
+        let texts =
+            units.iter().chain([asked]).chain(drain).chain(revive).chain(&self.of.members).chain(&self.of.files);
         let texts = texts.filter_map(|node| Some((node.as_str()?, &node.place, false)));
         let expressions = healthy.iter().chain(may_stop).chain(leader).chain(cluster);
         for (text, place, bare) in texts.chain(expressions.map(|one| (one.text.as_str(), &one.place, true))) {
@@ -145,7 +148,23 @@ impl Member<'_> {
                 return Err(wrong(self.host, &Problem::new(&place, format!("`{name}` is not defined for this host"))));
             }
         }
-        Ok(())
+        self.peer_port().map(drop)
+    }
+
+    /// Returns the port of connections between members, if the description has one.
+    pub(super) fn peer_port(&self) -> Result<Option<u16>, Failure> {
+        let Some(node) = &self.of.peer_port else { return Ok(None) };
+        let port = match node.value {
+            NodeValue::Int(port, _) => u16::try_from(port).ok(),
+            _ => self.text(node, &Value::Null)?.trim().parse().ok(),
+        };
+        port.map(Some)
+            .ok_or_else(|| wrong(self.host, &Problem::new(&node.place, "`peer_port` must be the number of a port")))
+    }
+
+    /// Returns the files whose change restarts the member.
+    pub(super) fn files(&self) -> Result<Vec<String>, Failure> {
+        self.of.files.iter().map(|node| self.text(node, &Value::Null)).collect()
     }
 
     /// Returns the name of the host's cluster: where the description stands, unless it says more.
@@ -180,8 +199,9 @@ impl Member<'_> {
             Ok(found) => found,
             Err(failure) => return Ok(Seen::lost(self.host, unit, failure)),
         };
-        seen.outlook = Some(outlook);
-        if !state.is_up() {
+        seen.outlook = Some(unless_held(self.fleet, self.host, outlook));
+        // A container may go on without its unit, as etcd does without kubelet.
+        if !state.is_up() && !Carriers::has(self.fleet, unit) {
             seen.health = Err(format!("{unit} is not running ({})", state.active_state()));
             return Ok(seen);
         }

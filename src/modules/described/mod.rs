@@ -7,6 +7,7 @@ mod drain;
 mod judge;
 mod look;
 mod member;
+mod missing;
 mod permission;
 mod shipped;
 #[cfg(test)]
@@ -14,10 +15,12 @@ mod tests;
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::events::Fault;
 use crate::inventory::{Node, Problem};
 use crate::playbook::TaskOrder;
+use crate::remote::GateRule;
 use crate::transport::BoxFuture;
 
 use super::guard::shutdowns::Stops;
@@ -31,6 +34,9 @@ pub use shipped::SHIPPED;
 
 /// The variable with the descriptions.
 pub const VARIABLE: &str = "quorate_guards";
+
+/// How long a member may take to close its connections once its stop has started.
+const LEAVES: Duration = Duration::from_secs(120);
 
 /// A guard that the inventory describes.
 #[derive(Debug)]
@@ -155,6 +161,24 @@ impl AnyTask for Described {
         })
     }
 
+    fn gate_rule<'a>(&'a self, fleet: &'a dyn Fleet, host: &'a str, _: &'a str) -> BoxFuture<'a, Option<GateRule>> {
+        Box::pin(async move {
+            let (member, mut hosts) = (self.member(fleet, host).ok()?, self.hosts_of(fleet, host).ok()?);
+            let place = hosts.iter().position(|other| *other == host)?;
+            let mut rule = GateRule::by_the_clock(place, hosts.len(), member.of.catch_up_timeout);
+            hosts.retain(|other| self.may_have_member(fleet, other));
+            rule.peers = member.of.stay.map_or(hosts.len().saturating_sub(1), |stay| stay.of(hosts.len()));
+            if let Some(port) = member.peer_port().ok()? {
+                (rule.ports, rule.apart) = (vec![port], rule.apart.min(LEAVES));
+            }
+            Some(rule)
+        })
+    }
+
+    fn files(&self, fleet: &dyn Fleet, host: &str) -> Vec<String> {
+        self.member(fleet, host).and_then(|member| member.files()).unwrap_or_default()
+    }
+
     fn doubts(&self, fleet: &dyn Fleet) -> Vec<String> {
         self.without_members(fleet).into_iter().collect()
     }
@@ -170,9 +194,17 @@ impl AnyTask for Described {
                         continue;
                     }
                 };
+                let healthy = members.iter().find(|seen| seen.is_healthy());
+                let missing = match healthy.and_then(|seen| self.member(wish.fleet, &seen.host).ok()) {
+                    Some(member) => member.misses(&members, wish.say).await.ok().flatten(),
+                    None => None,
+                };
                 let may_stop = |seen: &Seen| {
                     if !seen.runs && seen.lost.is_none() {
                         return Ok("it is not running, so a restart costs nothing".to_owned());
+                    }
+                    if let Some(why) = &missing {
+                        return Err(why.clone());
                     }
                     let stops = Stops { left: 1, back: of.catch_up_timeout };
                     let later = judge::none_leaves(&members, &seen.host, of.stay, stops);

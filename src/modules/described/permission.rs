@@ -57,6 +57,7 @@ impl Described {
             return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
         };
         let (begun, mut said) = (Instant::now(), String::new());
+        let mut is_complete = false;
         loop {
             let asked = Instant::now();
             let Looked { members, of } = unless_stopped(fleet, &said, self.look(fleet, first, known)).await??;
@@ -78,6 +79,17 @@ impl Described {
             let Some(own) = members.iter().find(|seen| seen.host == host) else {
                 return Ok(choice(true, "there is no member on this host".to_owned()));
             };
+            if let Some(seen) = members.iter().find(|seen| seen.is_healthy()).filter(|_| !is_complete) {
+                let (member, asked) = (self.member(fleet, &seen.host)?, Instant::now());
+                if let Some(why) = unless_stopped(fleet, &said, member.misses(&members, say)).await?? {
+                    return Ok(choice(false, why));
+                }
+                is_complete = true;
+                if asked.elapsed() > PAUSE {
+                    // The members' answers are too old now.
+                    continue;
+                }
+            }
             let waited = begun.elapsed();
             let stops = Stops { left: waiting.len(), back: of.catch_up_timeout };
             let may = judge::none_leaves(&members, &host, of.stay, stops)

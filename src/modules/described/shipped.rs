@@ -14,7 +14,7 @@ macro_rules! shipped {
 }
 
 /// All of them, by name.
-pub const SHIPPED: &[Shipped] = shipped!("galera" "kafka" "patroni" "rabbitmq" "zookeeper");
+pub const SHIPPED: &[Shipped] = shipped!("galera" "kafka" "kubeadm" "patroni" "rabbitmq" "zookeeper");
 
 /// Returns the description with that name.
 pub(super) fn description(name: &str) -> Option<Description> {

@@ -2,6 +2,7 @@
 
 mod asking;
 pub(crate) mod certificate;
+pub(crate) mod lock;
 pub(crate) mod login;
 mod v2;
 mod view;

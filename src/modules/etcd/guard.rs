@@ -2,6 +2,8 @@
 
 mod any_task;
 mod clusters;
+mod gate_rule;
+mod shared_lock;
 
 use crate::etcd::{self, Alarm, ClusterView, Rank};
 use crate::events::{Fault, Kind, Verdict, remaining};
@@ -105,7 +107,7 @@ async fn look(
     let Some((host, rank)) = ranked.or(first) else {
         return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
     };
-    let (verdict, may_pass) = match survey.verdict(&view, host, accept_downtime, ask.remaining.len()).await {
+    let (verdict, may_pass) = match survey.verdict(&view, host, accept_downtime, ask.remaining.len(), None).await {
         Ok(later) => {
             warn(ask.fleet, later, ask.say)?;
             (Verdict { may: true, reason: leave(&view, host, rank) }, false)

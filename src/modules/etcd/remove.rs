@@ -8,7 +8,7 @@ use crate::etcd::{self, Api, ClusterView, Removal, RemovalRefusal, may_remove, s
 use crate::events::{Fault, Kind};
 use crate::modules::row::{Argument, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
-use crate::remote::UnitAction;
+use crate::remote::{GateOrder, UnitAction};
 use crate::transport::BoxFuture;
 
 use super::cluster::at_work;
@@ -125,6 +125,7 @@ async fn stop(call: &Call<'_>) -> Result<Outcome, Failure> {
     }
     (call.say)(Kind::ActBegins { host, act })?;
     change.unit(&unit, UnitAction::Disable, false).await?;
+    change.order_gate(&unit, call.run, GateOrder::Grant).await?;
     change.unit(&unit, UnitAction::Stop, false).await?;
     // It may have failed to start again since its removal.
     change.unit(&unit, UnitAction::ResetFailed, false).await.ok();

@@ -10,7 +10,7 @@ use crate::etcd::since;
 use crate::events::Kind;
 use crate::modules::row::{Argument, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
-use crate::remote::{Attributes, Change, RemotePath, Tls, UnitAction};
+use crate::remote::{Attributes, Change, GateOrder, RemotePath, Tls, UnitAction};
 use crate::transport::BoxFuture;
 
 use super::cluster::at_work;
@@ -138,6 +138,7 @@ async fn renew(call: &Call<'_>) -> Result<Outcome, Failure> {
     put(call, change, &changes).await?;
     if at_once {
         may_stop_from_now(call.fleet);
+        change.order_gate(&found.facts.unit, call.run, GateOrder::Grant).await?;
         // The member is ready only once a quorum has restarted too.
         change.unit(&found.facts.unit, UnitAction::Restart, true).await?;
     }

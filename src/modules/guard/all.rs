@@ -4,11 +4,16 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use futures_util::FutureExt as _;
+use futures_util::future::join_all;
+
 use crate::events::{Fault, Verdict};
 use crate::inventory::{Node, Problem};
 use crate::modules::{Failure, Fleet, described};
+use crate::remote::GateRule;
 use crate::transport::BoxFuture;
 
+use super::carriers::Carriers;
 use super::{After, AnyTask, Choice, Cluster, Condition, Guard, Guards, OnHost, Signs, Wish, fits_one};
 
 /// For how long the permission of one guard holds while another one is asked.
@@ -81,14 +86,21 @@ impl AllGuards {
         self.0.iter().filter_map(|(name, guard)| Some((name.as_str(), guard.any_task()?)))
     }
 
+    /// Returns the names of units in the descriptions for a host.
+    pub(super) fn described_units(&self, fleet: &dyn Fleet, host: &str) -> Vec<String> {
+        let described = self.0.iter().filter(|(_, guard)| matches!(guard, One::Own(_)));
+        described.filter_map(|(_, guard)| guard.any_task()).flat_map(|guard| guard.signs(fleet, host).units).collect()
+    }
+
     /// Returns the members of a host with the guard and its name, for each guard that has one of them. A unit belongs to the first guard that knows it by
-    /// name, or else to one that knows members by their programs.
+    /// name, or else to one that knows members by their programs. A built-in guard cannot ask a member in a container, so there a description comes first.
     pub fn by_guard<'a>(&'a self, fleet: &dyn Fleet, on: &OnHost) -> Vec<(&'a str, &'a dyn AnyTask, OnHost)> {
         let all: Vec<(&str, &dyn AnyTask, Signs)> =
             self.any().map(|(name, guard)| (name, guard, guard.signs(fleet, &on.host))).collect();
         let mut parts: Vec<(&str, &dyn AnyTask, OnHost)> = Vec::new();
         for unit in &on.units {
-            let by_name = all.iter().find(|(_, _, signs)| fits_one(&signs.units, unit));
+            let mut by_name = all.iter().filter(|(_, _, signs)| fits_one(&signs.units, unit));
+            let by_name = if Carriers::has(fleet, unit) { by_name.next_back() } else { by_name.next() };
             let Some((name, guard, _)) =
                 by_name.or_else(|| all.iter().find(|(_, _, signs)| !signs.programs.is_empty()))
             else {
@@ -122,17 +134,19 @@ impl AllGuards {
             choice.verdict.reason = format!("{name}: {}", choice.verdict.reason);
         }
         let chosen = wish.waiting.iter().find(|on| on.host == choice.host);
-        let parts = chosen.map(|on| self.by_guard(wish.fleet, on)).unwrap_or_default();
+        let mut parts = chosen.map(|on| self.by_guard(wish.fleet, on)).unwrap_or_default();
         if !choice.verdict.may || parts.len() < 2 {
             return Ok(choice);
         }
         // A host with members of several systems needs the permission of each, all at about the same time.
         for _ in 0..TRIES {
-            let (begun, mut reasons) = (Instant::now(), Vec::new());
+            let (mut took, mut reasons) = (Vec::new(), Vec::new());
             for (asked, (name, guard, on)) in parts.iter().enumerate() {
                 let known = self.of_guard(wish.fleet, wish.known, name);
                 let one = Wish { waiting: std::slice::from_ref(on), known: &known, ..*wish };
+                let started = Instant::now();
                 let answer = guard.next_to_stop(one).await;
+                took.push(started.elapsed());
                 if !answer.as_ref().is_ok_and(|choice| choice.verdict.may) {
                     // The guard that chose the member, and those before this one, may have prepared it for the stop.
                     let others = parts.iter().enumerate().filter(|(other, _)| *other != asked);
@@ -149,9 +163,11 @@ impl AllGuards {
                 }
                 reasons.push(format!("{name}: {}", answer.verdict.reason));
             }
-            if begun.elapsed() < FRESH {
+            if took.iter().skip(1).sum::<Duration>() < FRESH {
                 return Ok(Choice { verdict: Verdict { may: true, reason: reasons.join("; ") }, ..choice });
             }
+            // No permission grows old while the first guard is asked, so that is the place for the slowest.
+            parts.swap(0, took.iter().enumerate().max_by_key(|(_, took)| **took).map_or(0, |(at, _)| at));
         }
         let names: Vec<&str> = parts.iter().map(|(name, ..)| *name).collect();
         let reason = format!("the guards {} take too long to agree", names.join(" and "));
@@ -237,6 +253,26 @@ impl AnyTask for AllGuards {
             }
             Ok(())
         })
+    }
+
+    fn gate_rule<'a>(&'a self, fleet: &'a dyn Fleet, host: &'a str, unit: &'a str) -> BoxFuture<'a, Option<GateRule>> {
+        Box::pin(async move {
+            let on = OnHost { host: host.to_owned(), units: vec![unit.to_owned()] };
+            let (_, guard, _) = self.by_guard(fleet, &on).into_iter().next()?;
+            guard.gate_rule(fleet, host, unit).await
+        })
+    }
+
+    fn files(&self, fleet: &dyn Fleet, host: &str) -> Vec<String> {
+        self.any().flat_map(|(_, guard)| guard.files(fleet, host)).collect()
+    }
+
+    fn renew_locks<'a>(&'a self, fleet: &'a dyn Fleet) -> BoxFuture<'a, ()> {
+        Box::pin(join_all(self.any().map(|(_, guard)| guard.renew_locks(fleet))).map(drop))
+    }
+
+    fn release_locks<'a>(&'a self, fleet: &'a dyn Fleet) -> BoxFuture<'a, ()> {
+        Box::pin(join_all(self.any().map(|(_, guard)| guard.release_locks(fleet))).map(drop))
     }
 
     fn doubts(&self, fleet: &dyn Fleet) -> Vec<String> {

@@ -55,6 +55,12 @@ pub(in crate::modules) fn allow(outlook: &Outlook, stops: Stops) -> Result<Optio
     Err(format!("{leaves}, in {}, and the restart of {members} may take up to {}", long(left), minutes(take)))
 }
 
+/// Returns the outlook without a shutdown that waits for its turn.
+pub(in crate::modules) fn unless_held(fleet: &dyn Fleet, host: &str, outlook: Outlook) -> Outlook {
+    let leaves = outlook.leaves.filter(|leaves| !fleet.holds_shutdown(host, *leaves != Leaves::Now));
+    Outlook { leaves, ..outlook }
+}
+
 /// The hosts with shutdowns that the run has warned about.
 #[derive(Default)]
 struct Warned(Mutex<BTreeSet<String>>);

@@ -1,6 +1,7 @@
 //! Changes to a host.
 
 mod files;
+mod shutdown;
 mod unit;
 mod upload;
 

@@ -1,167 +1,151 @@
-# A gate before the stops of a unit: each stop or restart waits until the run that set up the gate gives permission, and the unit's process keeps
-# running meanwhile. `$1` is the order, `$2` the unit, `$3` the run, `$4` the unit's place among the gates of the run.
-#
-# In the gate's folder: `leases/RUN`, which each run renews while it lives; `request`, while a stop waits; `granted`, permission for one stop; `open`,
-# permission for all; `forked`, if systemd knows no main process of the unit; `held`, which keeps a stop waiting after its run has ended; `passed`, the process that may stop, and since when.
-unit=$2 run=$3 place=$4
-home=/run/quorate/gates/$unit
-folder=/run/systemd/system/$unit.d
-drop_in=$folder/zz-quorate-gate.conf
-# Seconds after which a run that has not renewed its lease counts as gone, and between two stops when no run is left to give permission: time for a
-# restart, and for a reboot.
-lease=15 apart=30 apart_at_reboot=120
+# The orders to a gate. `$1` is the order, `$2` the member's unit, `$3` the run.
+choose "$2"
+run=$3
+tick
 
-now() { date +%s; }
-written() { stat -c %Y "$1" 2>/dev/null || echo 0; }
-is_leased() {
-    for one in "$home"/leases/*; do
-        [ $(($(now) - $(written "$one"))) -ge $lease ] || return 0
-    done
+# Renews the lease in place: a reader never finds the file empty, and a full disk does not matter.
+renew() {
+    [ ! -e "$home/leases/$run" ] || is_fresh "$home/leases/$run" || echo "$now" >"$home/lapses/$run"
+    echo "$now" 1<>"$home/leases/$run"
+}
+
+# Whether the run has been silent lately. Its permission may then be older than a stop that another host's keeper has allowed.
+was_silent() { [ -e "$home/leases/$run" ] && { ! is_fresh "$home/leases/$run" || is_fresh "$home/lapses/$run"; }; }
+
+# Notes the member's process, unless it is one of a program that keeps exiting.
+note_life() {
+    pid=$(process)
+    is_alive "$pid" && [ "$(shown ActiveState)" = active ] || return 0
+    started=$(sed 's/.*) //' "/proc/$pid/stat" | cut -d' ' -f20)
+    [ $((now - ${started:-0} / 100)) -gt 2 ] || case $(shown NRestarts) in '' | 0) ;; *) return 0 ;; esac
+    echo "$pid $(shown InvocationID)" >"$home/lives/$run"
+}
+
+# Prints `ended` if the member's process has ended without permission. A service may replace its process and go on.
+compare_life() {
+    if { read -r pid invocation <"$home/lives/$run"; } 2>/dev/null; then
+        ! is_alive "$pid" || return 0
+        is_open || { [ -n "$invocation" ] && [ "$invocation" = "$(shown InvocationID)" ] && is_alive "$(process)"; } ||
+            [ ! -e "$home/lives/$run" ] || echo ended
+        rm -f "$home/lives/$run"
+    fi
+    is_open || [ -e "$home/passing" ] || note_life
+}
+
+# Prints the state of the gate. While no stop waits, this starts no program, unless `$1` asks for a stop that has not reached the gate yet.
+look() {
+    [ ! -e "$home/alone/$run" ] || { rm -f "$home/alone/$run" && echo alone; }
+    if [ -e "$home/passing" ]; then
+        number_in "$home/passing"
+        if is_alive "$number" && [ -n "$(waiting_job)" ]; then echo passing && return; fi
+        is_alive "$number" && [ "$(shown ActiveState)" != active ] || rm -f "$home/passing"
+    fi
+    arm
+    compare_life
+    waits || { [ -n "$1" ] && [ -n "$(waiting_job)" ]; } || { echo free && return; }
+    if is_open || [ -e "$home/passing" ]; then echo passing && return; fi
+    [ ! -e "$home/held" ] || askers | grep -qvxFf "$home/held" || echo held
+    goes_down && echo down || echo waits
+}
+
+write_units() {
+    # In a command line, systemd reads a backslash as an escape.
+    escaped=$(printf %s "$unit" | sed 's/\\/\\\\/g')
+    [ -s "$units/$(gate_unit)" ] || printf '%s\n' '[Unit]' "Description=quorate's gate before the stops of $unit" DefaultDependencies=no \
+        IgnoreOnIsolate=yes "PartOf=$unit" "After=$unit $keeper" Conflicts=shutdown.target Before=shutdown.target \
+        '[Service]' Type=oneshot RemainAfterExit=yes StartLimitInterval=0 \
+        "ExecStop=-/bin/sh $program stop $escaped" >"$units/$(gate_unit)" || return 1
+    # A site may set a time limit for all services, in a folder service.d.
+    mkdir -p "$units/$(gate_unit).d" && limit=$units/$(gate_unit).d/zzzz-quorate.conf || return 1
+    [ -s "$limit" ] || printf '%s\n' '[Service]' TimeoutStopSec=0 >"$limit" || return 1
+    start=start
+    [ ! -s "$units/$keeper" ] || return 0
+    # The last keeper may be ending just now.
+    start=restart
+    # While a shutdown waits at a gate, these stay up, so that a run or an operator can still log in.
+    printf '%s\n' '[Unit]' "Description=The keeper of quorate's gates" IgnoreOnIsolate=yes \
+        'After=network.target network-online.target remote-fs.target nss-user-lookup.target ssh.service sshd.service' \
+        'After=dbus.service systemd-logind.service systemd-user-sessions.service' \
+        '[Service]' Restart=on-failure 'RestartForceExitStatus=SIGTERM SIGHUP SIGINT' "ExecStart=/bin/sh $program keep" >"$units/$keeper"
+}
+
+# Sets the gate up, and checks that systemd has it as written. `$1` is the time of the control machine, `$2` the rule.
+put() {
+    ! goes_down || [ -e "$home/rule" ] || { echo "the host is shutting down" >&2 && return 1; }
+    mkdir -p "$home/leases" "$home/lapses" "$home/lives" "$home/turns" "$home/stays" "$home/alone" && renew || return 1
+    for one in "$home"/turns/*; do is_fresh "$home/leases/${one##*/}" || rm -f "$one"; done
+    ! goes_down || return 0
+    rm -f "$home/refuses"
+    echo "$(($1 - now)) $2" >"$home/rule.new" && mv "$home/rule.new" "$home/rule" && write_units || return 1
+    systemctl "$start" --job-mode=ignore-dependencies "$keeper" && arm || return 1
+    case $(systemctl show --property=ActiveState,TimeoutStopUSec,ExecStop -- "$(gate_unit)" | sort | tr '\n' ' ') in
+    ActiveState=failed* | ActiveState=inactive*) ;;
+    *"$program stop "*USec=infinity' ' | *"$program stop "*USec=0' ') return 0 ;;
+    esac
+    echo "a drop-in changes the gate; see \`systemctl cat $(gate_unit)\`, and the folders service.d" >&2
     return 1
 }
-waits() { [ -e "$home/request" ] && kill -0 "$(cat "$home/request")" 2>/dev/null; }
 
-# Converts systemd's notation for a time span, such as `1min 30s`, to whole seconds.
-seconds() {
-    all=0
-    for part in $1; do
-        number=${part%%[!0-9]*}
-        case $part in
-        *min) all=$((all + number * 60)) ;;
-        *h) all=$((all + number * 3600)) ;;
-        *ms | *us) ;;
-        *[0-9]s | *.*s) all=$((all + number)) ;;
-        *) all=$((all + 86400)) ;;
-        esac
+leave() {
+    for one; do rm -f "$home/leases/$one" "$home/lapses/$one" "$home/lives/$one" "$home/turns/$one"; done
+    ! is_needed && ! goes_down || return 0
+    take_away
+    has_any "$gates"/* || { systemctl stop --job-mode=ignore-dependencies "$keeper" 2>/dev/null; clear_up; }
+    return 0
+}
+
+# systemd forces a shutdown whose target is not reached within 30 minutes (units/reboot.target, JobTimeoutAction=). That job is cancelled while the stop
+# waits; the service that does the shutdown keeps its own job.
+suspend_time_limit() {
+    for name in reboot.target poweroff.target halt.target kexec.target soft-reboot.target; do
+        id=$(shown Job "$name")
+        [ "${id:-0}" = 0 ] || { systemctl cancel "${id%% *}" && target=$name; }
     done
-    echo $all
+    # logind locks all users but root out before a scheduled shutdown.
+    rm -f /run/nologin
 }
 
-# All commands that stop the unit without a gate, as its files have them.
-own_stops() {
-    stops=
-    while IFS= read -r line; do
-        case $line in
-        ExecStop=) stops= ;;
-        ExecStop=*) stops="$stops$line
-" ;;
-        esac
-    done <<END
-$(systemctl cat -- "$unit" | sed -e ':a' -e '/\\$/{N;s/\\\n/ /;ta' -e '}' | sed 's/^[[:space:]]*ExecStop[[:space:]]*=[[:space:]]*/ExecStop=/')
-END
-    printf %s "$stops"
-}
-
-# Prints the first process of the unit but this one: what a SysV script has started has no main process.
-first_process() {
-    group=$(systemctl show --property=ControlGroup -- "$unit" | sed 's/^ControlGroup=//')
-    for file in "/sys/fs/cgroup$group/cgroup.procs" "/sys/fs/cgroup/systemd$group/cgroup.procs"; do
-        [ -n "$group" ] && [ -r "$file" ] || continue
-        while read -r one; do
-            # Those that this text starts belong to the unit, too.
-            case $(sed -n 's/^PPid:[[:space:]]*//p' "/proc/$one/status" 2>/dev/null) in
-            '' | $$) ;;
-            *) [ "$one" = $$ ] || { echo "$one"; return; } ;;
-            esac
-        done <"$file"
+# The gate's `ExecStop=`.
+wait_for_permission() {
+    trap '' HUP INT TERM
+    [ -d "$home" ] || return 0
+    printf '' >"$home/request"
+    pid=$(process) target= ticks=0
+    while [ -d "$home" ] && ! is_open; do
+        is_alive "$pid" || pid=$(process)
+        is_alive "$pid" || break
+        [ $ticks != 50 ] || echo "the stop of $unit waits for its turn in the cluster; to let it pass now: touch '$home/granted'"
+        [ $((ticks % 50)) != 0 ] || [ -n "$target" ] || ! goes_down || suspend_time_limit
+        ticks=$((ticks + 1))
+        sleep 0.1
     done
-}
-
-take_away() {
-    rm -f "$drop_in"
-    rmdir "$folder" 2>/dev/null
-    rm -rf "$home"
-    systemctl daemon-reload
+    [ -z "$target" ] || systemctl start --no-block --job-mode=ignore-requirements "$target"
+    [ -d "$home" ] || return 0
+    ! is_alive "$pid" || { echo "$pid" >"$home/passing"; rm -f "$home"/lives/*; }
+    rm -f "$home/armed" "$home/request" "$home/granted" "$home/held" "$home/since" "$home/links"
 }
 
 case $1 in
 put)
-    umask 022
-    mkdir -p "$home/leases" "$folder" || exit 1
-    : >"$home/leases/$run" || exit 1
-    if [ -e "$drop_in" ] && systemctl is-active -q "quorate-gate-$unit"; then
-        echo put
-        exit
-    fi
-    known=$(systemctl show --property=NeedDaemonReload --property=TimeoutStopUSec --property=MainPID -- "$unit")
-    case $known in *MainPID=0*) : >"$home/forked" ;; *) rm -f "$home/forked" ;; esac
-    case $known in *NeedDaemonReload=yes*) echo unread ;; esac
-    cat >"$home/gate" && printf '%s\n' "$place" >"$home/place" || exit 1
-    printf '%s\n' "$known" | sed -n 's/^TimeoutStopUSec=//p' >"$home/timeout" || exit 1
-    # With a `+`, systemd runs the command as root and outside the unit's own view of the disk, from version 231 on.
-    version=$(systemctl --version | sed -n '1s/^[a-z]* \([0-9]*\).*/\1/p')
-    [ "${version:-0}" -ge 231 ] && root=+ || { root=; chmod 1777 "$home"; }
-    stops=$(own_stops)
-    {
-        printf '[Service]\nExecStop=\nExecStop=%s/bin/sh %s/gate stop %s\n' "$root" "$home" "$unit"
-        [ -z "$stops" ] || printf '%s\n' "$stops"
-        # `keep` enforces the time limit for a stop that has permission.
-        printf 'TimeoutStopSec=1d\n'
-    } >"$drop_in" || exit 1
-    systemctl daemon-reload || exit 1
-    # A keeper that has failed earlier is in the way.
-    keeps() { systemd-run --quiet --unit="quorate-gate-$unit" /bin/sh "$home/gate" keep "$unit" >/dev/null 2>&1; }
-    keeps || { systemctl reset-failed "quorate-gate-$unit" 2>/dev/null && keeps; } || {
-        take_away
-        echo "systemd-run does not start what would take the gate away again" >&2
-        exit 1
-    }
-    echo put
+    put "$4" "$5" || { leave "$run"; exit 1; }
+    # Until then, Debian's `service` and init scripts tell systemd to ignore the order of units.
+    [ "$(shown ActiveState multi-user.target)" = active ] || goes_down || echo boots
+    look
     ;;
-grant) [ ! -d "$home" ] || : >"$home/granted" ;;
-let_through) ! waits || : >"$home/granted" ;;
+look) renew; look "$4" ;;
+grant) printf '' >"$home/granted" ;;
+let_through) if was_silent; then echo stale; elif waits || [ -n "$(waiting_job)" ]; then printf '' >"$home/granted"; fi ;;
 take_back) rm -f "$home/granted" ;;
-open) [ ! -d "$home" ] || : >"$home/open" ;;
-shut) rm -f "$home/open" ;;
-hold) [ ! -d "$home" ] || : >"$home/held" ;;
-refuse)
-    [ -e "$drop_in" ] && ! waits || exit 0
-    printf '[Unit]\nRefuseManualStop=yes\n' >>"$drop_in" && systemctl daemon-reload
+open) if was_silent; then echo stale; else renew && printf '' >"$home/turns/$run"; fi ;;
+shut) rm -f "$home"/lives/* "$home/turns/$run" && look ;;
+hold)
+    { echo none; askers; } >"$home/held"
+    if package_waits; then cancel && echo cancelled; fi
+    look closely
     ;;
-leave)
-    [ -d "$home" ] || exit 0
-    rm -f "$home/leases/$run"
-    if waits || is_leased; then exit; fi
-    systemctl stop "quorate-gate-$unit"
-    take_away
-    ;;
-
-stop)
-    [ -n "$MAINPID" ] || [ ! -e "$home/forked" ] || MAINPID=$(first_process)
-    # The process has ended by itself, or no stop needs to wait for it.
-    [ -n "$MAINPID" ] && kill -0 "$MAINPID" 2>/dev/null || exit 0
-    echo $$ >"$home/request"
-    alone=0 ticks=0
-    # While the host shuts down, sshd is gone, so no run could give permission or release a held stop.
-    goes_down=$(systemctl is-system-running 2>/dev/null)
-    [ "$goes_down" != stopping ] || apart=$apart_at_reboot
-    while kill -0 "$MAINPID" 2>/dev/null && [ ! -e "$home/granted" ] && [ ! -e "$home/open" ]; do
-        ticks=$((ticks + 1))
-        if [ $((ticks % 10)) = 0 ] && { [ ! -e "$home/held" ] || [ "$goes_down" = stopping ]; } && ! is_leased; then
-            # The run that would give permission is gone, so stops are let through one after the other.
-            alone=$((alone + 1))
-            [ $alone -le $(($(cat "$home/place") * apart)) ] || break
-        fi
-        sleep 0.1
-    done
-    echo "$MAINPID $(now)" >"$home/passed"
-    rm -f "$home/granted" "$home/request" "$home/held"
-    ;;
-keep)
-    # Removes all of this once no run is left, and kills a process that does not stop within the unit's own time limit.
-    limit=$(seconds "$(cat "$home/timeout")")
-    while sleep 1; do
-        if [ -e "$home/passed" ]; then
-            read -r pid since <"$home/passed"
-            if ! kill -0 "$pid" 2>/dev/null; then
-                rm -f "$home/passed"
-            elif [ $(($(now) - since)) -gt $((limit + 1)) ]; then
-                systemctl kill -s KILL -- "$unit"
-            fi
-            continue
-        fi
-        waits || is_leased || break
-    done
-    take_away
-    ;;
+refuse) waits || printf '' >"$home/refuses" ;;
+stay) echo $((now + $4)) >"$home/stays/$run" ;;
+leave) lock; leave "$run" $4 ;;
+stop) wait_for_permission ;;
+keep) keep ;;
 esac

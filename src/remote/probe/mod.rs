@@ -1,11 +1,14 @@
 //! Questions to a host; none of them changes anything.
 
+mod coming;
+mod consequences;
 mod drop_ins;
 mod environment;
 mod expansion;
 mod files;
 mod outlook;
 mod process;
+mod rights;
 mod sections;
 mod services;
 mod texts;
@@ -16,14 +19,17 @@ use std::time::Duration;
 
 use tokio::io::{AsyncReadExt as _, AsyncWrite};
 
+pub(crate) use coming::{Coming, Pending, PendingKind};
 pub use environment::{Assignment, Reading, assignments_of, environment_of};
 pub use expansion::{Expanded, Piece, expanded, pieces, split_variable, variables_in, whole_variable, with_variables};
 pub(super) use files::carry_deadline;
 pub use files::{Listing, Space, Stat};
 pub use outlook::{Leaves, Outlook};
 pub use process::Process;
+pub(crate) use rights::Rights;
 pub use sections::Section;
 pub use services::Services;
+pub(crate) use services::{Apart, Runtime};
 pub use texts::Content;
 pub(super) use unit::check_unit_name;
 pub use unit::{ExecStart, UnitState};

@@ -1,4 +1,4 @@
-//! Finds the units of a host that run certain programs or have certain names.
+//! Finds the units of a host that run certain programs or have certain names, and etcd that runs apart from them.
 
 use super::Probe;
 use crate::remote::RemoteError;
@@ -12,23 +12,81 @@ pub struct Services {
     pub units: Vec<(String, bool)>,
 }
 
+/// What runs an etcd that is not a program of one of the host's units.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Runtime {
+    Pod,
+    Docker,
+    Podman,
+    K3s,
+    /// Nothing: it was started by hand.
+    Process,
+}
+
+/// The members of etcd that run apart from the host's units.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Apart {
+    /// Each with its process, which is 0 for a static pod that is not running.
+    pub(crate) members: Vec<(Runtime, u32)>,
+    /// The units that were found and run such a member.
+    pub(crate) carriers: Vec<String>,
+    /// The checksum of the manifests of etcd.
+    pub(crate) manifests: String,
+    /// Identifies the program of the running kubelet.
+    pub(crate) kubelet: Option<String>,
+    /// Whether the next start of kubelet may run another program than the last one.
+    pub(crate) new_kubelet: bool,
+}
+
+impl Apart {
+    /// Whether one of these members has a process.
+    pub(crate) fn runs(&self) -> bool {
+        self.members.iter().any(|(_, process)| *process != 0)
+    }
+
+    fn from_text(text: &str) -> Self {
+        let of = |word: &'static str| text.lines().filter_map(move |line| line.strip_prefix(word));
+        let member = |line: &str| {
+            let (runtime, process) = line.split_once(' ')?;
+            let runtime = match runtime {
+                "pod" => Runtime::Pod,
+                "docker" => Runtime::Docker,
+                "podman" => Runtime::Podman,
+                "k3s" => Runtime::K3s,
+                _ => Runtime::Process,
+            };
+            Some((runtime, process.parse().ok()?))
+        };
+        Self {
+            members: of("apart ").filter_map(member).collect(),
+            carriers: of("carries ").map(str::to_owned).collect(),
+            manifests: of("manifests ").collect(),
+            kubelet: of("kubelet ").map(str::to_owned).next(),
+            new_kubelet: of("new kubelet").next().is_some(),
+        }
+    }
+}
+
 /// `$1` lists names of units, `$2` programs, in which `*` matches any text; both are separated by spaces. Prints the number of our user, then each
 /// unit. A unit with several names has only that of its file. Instances of a template have no file, so systemd is asked for them. Packages such as
 /// Debian's `patroni` install a unit beside the template; where an instance is used, the unit counts only if the file exists that it needs to start.
-const FIND: &str = r#"
+const FIND: &str = concat!(
+    r#"
 echo "user $(id -u)"
-known=
+known= etcds= kubelet=
 for comm in /proc/[0-9]*/comm; do
     read -r name <"$comm" || continue
+    pid=${comm#/proc/}
+    case $name in etcd | etcd-[0-9]* | k3s-server) etcds="$etcds ${pid%/*}" ;; kubelet) kubelet=${pid%/*} ;; esac
     set -f
     for program in $2; do
         case $name in $program) ;; *) continue ;; esac
         while read -r line; do
             # What runs in a container is a matter of that.
-            case $line in *.scope/* | */payload/*) continue ;; 0::*.service* | *:name=systemd:*.service*) ;; *) continue ;; esac
+            case $line in *.scope/* | */payload/* | *kubepods* | *libpod*.scope) continue ;; 0::*.service* | *:name=systemd:*.service*) ;; *) continue ;; esac
             unit=${line%%.service*}
             unit=${unit##*/}.service
-            case " $known " in *" $unit "*) ;; *) known="$known $unit"; echo "up $unit" ;; esac
+            case " $known " in *" $unit "*) ;; *) known="$known $unit"; printf '%s\n' "up $unit" ;; esac
         done <"${comm%comm}cgroup"
         break
     done
@@ -40,7 +98,7 @@ case $1 in
     for unit in $1; do
         case $unit in *[@*]*) ;; *) continue ;; esac
         for found in $(systemctl list-units --all --plain --no-legend --no-pager -- "$unit" 2>/dev/null | sed -n 's/^\([^ ]*\.service\) .*/\1/p'); do
-            case " $known " in *" $found "*) ;; *) known="$known $found"; echo "down $found" ;; esac
+            case " $known " in *" $found "*) ;; *) known="$known $found"; printf '%s\n' "down $found" ;; esac
         done
     done
     set +f
@@ -71,12 +129,13 @@ for folder in /etc/systemd/system /run/systemd/system /usr/local/lib/systemd/sys
             [ -z "$needed" ] || [ -e "$needed" ] || continue
             ;;
         esac
-        case " $known " in *" $unit "*) ;; *) known="$known $unit"; echo "down $unit" ;; esac
+        case " $known " in *" $unit "*) ;; *) known="$known $unit"; printf '%s\n' "down $unit" ;; esac
     done
     set +f
 done
-exit 0
-"#;
+"#,
+    include_str!("containers.sh")
+);
 
 impl Probe {
     /// Finds units with these names, and units that run these programs; in a program's name, `*` matches any text.
@@ -84,9 +143,19 @@ impl Probe {
     /// # Errors
     /// When the host does not answer.
     pub async fn services(&self, units: &[String], programs: &[String]) -> Result<Services, RemoteError> {
+        Ok(self.members(units, programs).await?.0)
+    }
+
+    /// Finds units as [`Probe::services`] does, and the members of etcd that run apart from units.
+    pub(crate) async fn members(
+        &self,
+        units: &[String],
+        programs: &[String],
+    ) -> Result<(Services, Apart), RemoteError> {
         const ACT: &str = "look for members of a cluster";
         let said = self.ask(ACT, FIND, &[&units.join(" "), &programs.join(" ")], 64 * 1024).await?;
-        Ok(Services::from_text(&String::from_utf8_lossy(&said)))
+        let said = String::from_utf8_lossy(&said);
+        Ok((Services::from_text(&said), Apart::from_text(&said)))
     }
 }
 

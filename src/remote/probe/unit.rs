@@ -11,7 +11,8 @@ use crate::remote::{GateOrder, RemoteError, RemoteHost, RemotePath, Transaction}
 pub(super) const PROPERTIES: &str = "--property=Id,Names,LoadState,LoadError,ActiveState,SubState,Result,MainPID,NRestarts,InvocationID,\
 FragmentPath,DropInPaths,NeedDaemonReload,ExecStart,ExecMainCode,ExecMainStatus,ExecMainStartTimestampMonotonic,\
 ActiveEnterTimestampMonotonic,Type,User,Group,Environment,EnvironmentFiles,EnvironmentFile,UnitFileState,WorkingDirectory,Restart,\
-RestartUSec,TimeoutStartUSec,TimeoutStopUSec,CanReload,CanStart,CanStop,RefuseManualStart,RefuseManualStop,ControlGroup,Job,Description";
+RestartUSec,TimeoutStartUSec,TimeoutStopUSec,CanReload,CanStart,CanStop,RefuseManualStart,RefuseManualStop,ControlGroup,Job,Description,\
+ConsistsOf";
 
 /// systemd's data about a unit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -141,7 +142,7 @@ impl UnitState {
     /// Whether the unit's program runs. One that a SysV script has started has no main process.
     #[must_use]
     pub fn is_up(&self) -> bool {
-        self.main_pid().is_some() || matches!(self.sub_state(), "running" | "stop")
+        self.main_pid().is_some() || matches!(self.sub_state(), "running" | "reload" | "stop")
     }
 
     /// How often systemd has restarted the unit by itself since it was last started by hand (from systemd 235 on).
@@ -171,7 +172,8 @@ impl UnitState {
     /// Whether the unit's stops have a gate, including one from an earlier run.
     #[must_use]
     pub fn has_gate(&self) -> bool {
-        self.all_drop_ins().any(|path| path.name() == GateOrder::DROP_IN)
+        self.get("ConsistsOf").contains(GateOrder::UNITS)
+            || self.all_drop_ins().any(|path| path.name() == GateOrder::DROP_IN)
     }
 
     fn all_drop_ins(&self) -> impl Iterator<Item = RemotePath> {

@@ -9,6 +9,8 @@ companions() {
         found=$(systemctl show -p RequiredBy,RequisiteOf,BoundBy,ConsistsOf,PropagatesStopTo -- $next) || return 1
         next=
         for name in $(printf '%s\n' "$found" | sed -n 's/^[A-Za-z]*=//p'); do
+            # The keeper of gates starts these again (remote/gate/).
+            case $name in quorate-hold-*) continue ;; esac
             case $known in *" $name "*) continue ;; esac
             known="$known$name " next="$next $name" all="$all $name"
         done

@@ -177,6 +177,7 @@ impl Lines {
             | Kind::OptionRewritten { .. }
             | Kind::BackupTaken { .. } => self.milestone(kind),
             Kind::Warning { text } => self.say(Tone::Warning, &format!("[WARNING]: {}", line(text))),
+            Kind::StopUnasked { host, what } => self.say(Tone::Warning, &value::of_unasked(host, what)),
             Kind::HandlersLeft { handler, hosts } => {
                 let text = value::of_left_handler(handler, hosts, self.state.run.as_deref());
                 self.say(Tone::Warning, &text)
@@ -198,6 +199,8 @@ impl Lines {
             | Kind::GoAlone { .. }
             | Kind::Detached { .. }
             | Kind::ClusterSeen { .. }
+            | Kind::StopToCome(_)
+            | Kind::MemberBack { .. }
             | Kind::Unknown => String::new(),
         }
     }

@@ -10,7 +10,7 @@ use crate::events::{Counters, Downgraded, Standing, State, Upgraded};
 use crate::report::brief::failures;
 use crate::report::hosts::{named, together};
 use crate::report::style::{Style, Tone};
-use crate::report::value::{line, lines, of_cluster};
+use crate::report::value::{line, lines, of_cluster, of_stop_to_come};
 
 /// With more hosts than this, the lines of those that failed are far up, and their lines of the recap stand among many others.
 const SEEN_AT_ONCE: usize = 16;
@@ -78,7 +78,7 @@ fn came_to(state: &State, look: &Look) -> String {
 
 /// Describes each cluster at the end of the run.
 fn clusters(state: &State) -> String {
-    let all: String = state.clusters.iter().map(of_cluster).collect();
+    let all: String = state.clusters.iter().map(of_cluster).chain(state.to_come.iter().map(of_stop_to_come)).collect();
     if all.is_empty() { all } else { format!("CLUSTERS\n{all}\n") }
 }
 

@@ -3,7 +3,7 @@
 use semver::Version;
 use serde_json::json;
 
-use crate::etcd::{self, Api, Health, MemberView, SentBytes, VersionAnswer};
+use crate::etcd::{self, Api, Health, MemberEntry, MemberView, SentBytes, VersionAnswer};
 
 use super::{Client, ClientError};
 
@@ -23,6 +23,16 @@ impl Client {
             Api::V2 => Box::pin(self.view_by_v2(version)).await,
             Api::V3 { prefix } => Box::pin(self.view_by_gateway(version, prefix)).await,
         }
+    }
+
+    /// Returns this member's list of all members, for which it needs no quorum.
+    pub(crate) async fn members(&self) -> Result<Vec<MemberEntry>, ClientError> {
+        let Api::V3 { prefix } = etcd::api(&self.version().await?) else {
+            let answer = self.get("/v2/members").await?;
+            return Ok(etcd::members(answer.status, &answer.body)?);
+        };
+        let answer = self.question(prefix, "cluster/member/list", &json!({})).await?;
+        Ok(etcd::gateway_members(answer.status, &answer.body)?)
     }
 
     /// Returns the bytes sent to each peer; empty if the member does not report them.

@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 
 use crate::etcd::{self, ClusterView, MemberView, NotNow, may_stop};
 use crate::events::Fault;
-use crate::modules::guard::shutdowns::{Stops, allow};
+use crate::modules::guard::shutdowns::{Stops, allow, unless_held};
 use crate::modules::{Failure, Fleet, refused};
 
 use crate::modules::etcd::client::Client;
@@ -37,6 +37,12 @@ impl Patience {
     pub(crate) fn new() -> Self {
         let now = Instant::now();
         Self { begun: now, all_served: now }
+    }
+
+    /// Leaves out a time that was spent on something else.
+    pub(crate) fn pause(&mut self, time: Duration) {
+        self.begun += time;
+        self.all_served += time;
     }
 
     /// Whether to give up after this look: soon if it found something that does not pass by itself, or if a member has been down for a while.
@@ -333,7 +339,7 @@ impl Survey {
         loop {
             let look = self.reached().await;
             let over = patience.is_over(&look.view, true) || begun.elapsed() > longest;
-            match self.verdict(&look.view, host, accept_downtime, 1).await {
+            match self.verdict(&look.view, host, accept_downtime, 1, None).await {
                 Ok(_) => return Ok(look.view),
                 Err(reason) if over || !reason.may_pass() => return Err(Box::new(Against { reason, look })),
                 Err(_) => tokio::time::sleep(PAUSE).await,
@@ -342,16 +348,17 @@ impl Survey {
     }
 
     /// Whether the host's member may stop now: all members' answers must allow it, and no host may go down before the members that are `left` to stop,
-    /// this one included, are back. Returns the hosts that go down later, and when.
+    /// this one included, are back. `gates` knows the shutdowns that wait for their turn. Returns the hosts that go down later, and when.
     pub(crate) async fn verdict(
         &self,
         view: &ClusterView,
         host: &str,
         accept_downtime: bool,
         left: usize,
+        gates: Option<&dyn Fleet>,
     ) -> Result<Vec<(String, String)>, NotNow> {
         may_stop(view, host, accept_downtime)?;
-        let each = self.facts.values().flatten().map(|facts| leaves(facts, Stops { left, back: BACK }));
+        let each = self.facts.values().flatten().map(|facts| leaves(facts, Stops { left, back: BACK }, gates));
         let later: Result<Vec<_>, NotNow> = join_all(each).await.into_iter().collect();
         Ok(later?.into_iter().flatten().collect())
     }
@@ -377,9 +384,13 @@ pub(crate) fn is_lost(failure: &Failure) -> bool {
 
 /// Checks that a host does not go down during these stops: it would take its member with it while quorate has another one down, and two would be down
 /// at once (for example, a second host is rebooted while a member restarts). Returns when it goes down later.
-async fn leaves(facts: &Facts, stops: Stops) -> Result<Option<(String, String)>, NotNow> {
+async fn leaves(facts: &Facts, stops: Stops, gates: Option<&dyn Fleet>) -> Result<Option<(String, String)>, NotNow> {
     let host = facts.host();
-    match facts.client.probe().outlook().await {
+    let outlook = facts.client.probe().outlook().await.map(|outlook| match gates {
+        Some(fleet) => unless_held(fleet, &host, outlook),
+        None => outlook,
+    });
+    match outlook {
         Ok(outlook) => match allow(&outlook, stops) {
             Ok(later) => Ok(later.map(|how| (host, how))),
             Err(how) => Err(NotNow::Leaves { host, how }),

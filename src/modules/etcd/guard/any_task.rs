@@ -9,14 +9,15 @@ use serde_json::Value;
 
 use crate::etcd::{self, CatchUp, Health, MemberEntry, Rank};
 use crate::events::{Fault, Kind, Verdict};
+use crate::modules::guard::jobs::is_changing;
 use crate::modules::guard::shutdowns::warn;
 use crate::modules::guard::waits::unless_stopped;
 use crate::modules::guard::{After, AnyTask, Choice, Cluster, Condition, OnHost, Signs, Wish, last_words};
 use crate::modules::{Failure, Fleet};
-use crate::remote::{Probe, UnitState};
+use crate::remote::{GateRule, Probe, UnitState};
 use crate::transport::BoxFuture;
 
-use super::{EtcdGuard, accepted_alarm, leave};
+use super::{EtcdGuard, accepted_alarm, gate_rule, leave, shared_lock};
 use crate::modules::etcd::cluster::at_work;
 use crate::modules::etcd::cluster::survey::{Look, PAUSE, Patience, Survey, fault_of, is_lost, may_stop_from_now};
 use crate::modules::etcd::host::facts::{Facts, unit_name};
@@ -70,6 +71,18 @@ impl AnyTask for EtcdGuard {
             }
             Ok(After::Back)
         })
+    }
+
+    fn gate_rule<'a>(&'a self, fleet: &'a dyn Fleet, host: &'a str, unit: &'a str) -> BoxFuture<'a, Option<GateRule>> {
+        Box::pin(gate_rule::of(fleet, host, unit))
+    }
+
+    fn renew_locks<'a>(&'a self, fleet: &'a dyn Fleet) -> BoxFuture<'a, ()> {
+        Box::pin(shared_lock::renew(fleet))
+    }
+
+    fn release_locks<'a>(&'a self, fleet: &'a dyn Fleet) -> BoxFuture<'a, ()> {
+        Box::pin(shared_lock::release(fleet))
     }
 
     fn conditions<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Vec<Condition>> {
@@ -139,6 +152,20 @@ impl Around {
         Ok(Self { survey: Survey::around(facts, strangers), entries, seen, id })
     }
 
+    /// Takes the lock in the cluster if the inventory lacks some of its members. Returns the reason to refuse a stop if that is not possible.
+    async fn lock(&self, wish: &Wish<'_>) -> Result<Option<String>, Failure> {
+        let inventory = wish.fleet.inventory();
+        let is_known = |entry: &&MemberEntry| {
+            self.seen.contains(&entry.id) || inventory.iter().any(|host| is_on(wish.fleet, host, entry))
+        };
+        let missing: Vec<String> = self.entries.iter().filter(|entry| !is_known(entry)).map(name_of).collect();
+        if missing.is_empty() {
+            return Ok(None);
+        }
+        let clients = self.survey.facts.values().flatten().map(|facts| facts.client.clone()).collect();
+        shared_lock::take(wish, (self.id, clients), &missing).await
+    }
+
     pub(super) fn voters(&self) -> usize {
         self.entries.iter().filter(|entry| !entry.learner).count()
     }
@@ -165,6 +192,11 @@ async fn next(wish: &Wish<'_>) -> Result<Choice, Failure> {
     let (mut patience, mut said) = (Patience::new(), String::new());
     loop {
         let around = unless_stopped(wish.fleet, &said, Around::of(wish, &first.host)).await??;
+        let asked = Instant::now();
+        let unlocked = Box::pin(around.lock(wish)).await?;
+        if unlocked.is_none() {
+            patience.pause(asked.elapsed());
+        }
         let own = wish.known.iter().filter(|on| around.survey.facts.contains_key(&on.host));
         at_work::wait_on(wish.fleet, own, wish.say).await?;
         let small = around.voters() < 3;
@@ -190,8 +222,11 @@ async fn next(wish: &Wish<'_>) -> Result<Choice, Failure> {
             }
             Ok(Choice { host: host.to_owned(), verdict: Verdict { may, reason }, fault })
         };
-        let reason = match survey.verdict(&view, host, small, waiting.len()).await {
+        let reason = match survey.verdict(&view, host, small, waiting.len(), Some(wish.fleet)).await {
             Ok(later) => {
+                if let Some(why) = unlocked {
+                    return choice(false, why);
+                }
                 warn(wish.fleet, later, wish.say)?;
                 if small {
                     let text = format!(
@@ -241,7 +276,7 @@ async fn back(wish: &Wish<'_>, host: &str, unit: &str) -> Result<After, Failure>
         let first = *starts.get_or_insert(state.n_restarts().unwrap_or_default());
         let loops = state.n_restarts().unwrap_or_default() >= first + STARTS;
         match (state.active_state(), state.main_pid()) {
-            _ if has_job(&state) => {}
+            _ if is_changing(&probe, &state).await => {}
             ("inactive", None) => return Ok(After::Stopped),
             ("failed", None) => return Err(gone(&probe, wish, host, unit, &now(&state)).await),
             _ if loops => return Err(gone(&probe, wish, host, unit, "it keeps exiting").await),
@@ -268,10 +303,6 @@ async fn back(wish: &Wish<'_>, host: &str, unit: &str) -> Result<After, Failure>
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
-}
-
-fn has_job(state: &UnitState) -> bool {
-    !matches!(state.get("Job"), "" | "0")
 }
 
 fn now(state: &UnitState) -> String {

@@ -151,7 +151,10 @@ impl Lab {
             (Fault::Link(loss, ends), _) => link::set(site, &host, *loss, ends, on)?,
             (Fault::FreezeEtcd, _) => self.unit_kill(name, if on { "STOP" } else { "CONT" })?,
             (Fault::KillEtcd, true) => self.unit_kill(name, "KILL")?,
-            (Fault::StopEtcd, true) => self.must(name, &["systemctl", "stop", unit])?,
+            // A fault does not wait at a gate.
+            (Fault::StopEtcd, true) => {
+                self.must(name, &["systemctl", "stop", "--job-mode=ignore-dependencies", unit])?
+            }
             (Fault::StopEtcd, false) => self.must(name, &["systemctl", "start", unit])?,
             (Fault::FreezeSshd, _) => self.sshd(name, if on { "-STOP" } else { "-CONT" })?,
             (Fault::KillSshd, true) => self.sshd(name, "-KILL")?,

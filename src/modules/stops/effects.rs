@@ -1,0 +1,338 @@
+//! What the text of a script may stop. Conditions are not evaluated: a command that is in the text may run.
+
+use std::collections::BTreeSet;
+
+use super::commands::{INTO, split};
+use super::{HARMLESS, HOST_BY_SYSTEMCTL, OF_SYSTEMCTL, UNITS, without_options};
+
+/// Words of the shell that come before a command.
+const KEYWORDS: [&str; 10] = ["if", "then", "elif", "else", "while", "until", "do", "!", "{", "}"];
+/// Programs that run their arguments, as a command or as a script.
+const RUNNERS: [&str; 33] = [
+    ".",
+    "bash",
+    "busybox",
+    "chroot",
+    "command",
+    "dash",
+    "doas",
+    "env",
+    "eval",
+    "exec",
+    "find",
+    "flock",
+    "ionice",
+    "ksh",
+    "nice",
+    "nohup",
+    "nsenter",
+    "perl",
+    "python",
+    "python3",
+    "runuser",
+    "screen",
+    "setsid",
+    "sh",
+    "source",
+    "su",
+    "sudo",
+    "systemd-run",
+    "time",
+    "timeout",
+    "tmux",
+    "xargs",
+    "zsh",
+];
+/// Programs that run their input.
+const READERS: [&str; 4] = ["at", "batch", "bash", "sh"];
+/// Tools of clusters, with the arguments by which they end a member without systemd; with any, if none is listed.
+const TOOLS: [(&str, &[&str]); 20] = [
+    ("consul", &["leave"]),
+    ("k3s-killall.sh", &[]),
+    ("k3s-uninstall.sh", &[]),
+    ("kafka-server-stop", &[]),
+    ("kafka-server-stop.sh", &[]),
+    ("kubeadm", &["apply", "node", "reset", "local"]),
+    ("mariadb-admin", &["shutdown"]),
+    ("mysqladmin", &["shutdown"]),
+    ("nodetool", &["drain", "stopdaemon"]),
+    ("patronictl", &["restart", "reinit"]),
+    ("pg_ctl", &["stop", "restart", "kill"]),
+    ("pg_ctlcluster", &["stop", "restart"]),
+    ("rabbitmq-upgrade", &["drain"]),
+    ("rabbitmqctl", &["stop", "stop_app", "shutdown"]),
+    ("redis-cli", &["shutdown", "SHUTDOWN"]),
+    ("rke2-killall.sh", &[]),
+    ("rke2-uninstall.sh", &[]),
+    ("zkServer.sh", &["stop", "restart"]),
+    ("zookeeper-server-stop", &[]),
+    ("zookeeper-server-stop.sh", &[]),
+];
+/// Programs that manage other programs, and their arguments that end one.
+const MANAGERS: [&str; 10] = [
+    "crictl",
+    "ctr",
+    "docker",
+    "docker-compose",
+    "monit",
+    "nerdctl",
+    "podman",
+    "start-stop-daemon",
+    "supervisorctl",
+    "sv",
+];
+const ENDS: [&str; 10] = ["stop", "stopp", "restart", "kill", "rm", "rmp", "down", "up", "pause", "--stop"];
+/// How deep quoted commands are read, and how many words after a runner may be the command.
+const DEPTH: usize = 4;
+const BEHIND: usize = 16;
+
+/// What a text may do.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Effects {
+    /// Shuts the host down now.
+    pub(crate) shuts_down: bool,
+    /// Schedules a shutdown.
+    pub(crate) schedules: bool,
+    /// The host does not come back by itself after its shutdown.
+    pub(crate) powers_off: bool,
+    /// Ends members past any gate: a forced reboot, or a cluster's own tool.
+    pub(crate) forces: bool,
+    /// Ends some process past any gate.
+    pub(crate) kills: bool,
+    /// Units that are stopped or restarted.
+    pub(crate) stopped: Vec<String>,
+    /// Units that are started or restarted.
+    pub(crate) started: Vec<String>,
+    /// Units that are reloaded.
+    pub(crate) reloaded: Vec<String>,
+    /// Files that are written, moved or removed.
+    pub(crate) written: Vec<String>,
+    /// All programs, as the text names them.
+    pub(crate) programs: BTreeSet<String>,
+    /// All that was read.
+    text: String,
+}
+
+/// Returns the last part of a path.
+pub(super) fn file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or_default()
+}
+
+impl Effects {
+    pub(crate) fn of(text: &str) -> Self {
+        let mut effects = Self::default();
+        effects.add(text);
+        effects
+    }
+
+    /// Adds the text of a script that is run too.
+    pub(crate) fn add(&mut self, text: &str) {
+        self.text.extend([text, "\n"]);
+        self.read(text, DEPTH);
+    }
+
+    /// Whether the text has this word anywhere.
+    pub(crate) fn mentions(&self, word: &str) -> bool {
+        self.text.contains(word)
+    }
+
+    /// Whether the text runs a program with this file name.
+    pub(crate) fn runs(&self, program: &str) -> bool {
+        self.programs.iter().any(|one| wildmatch::WildMatch::new(file_name(program)).matches(file_name(one)))
+    }
+
+    /// Whether the text has anything that may stop a member.
+    pub(crate) fn may_stop(&self) -> bool {
+        let names = [&self.stopped, &self.started, &self.written];
+        self.shuts_down || self.schedules || self.forces || self.kills || names.iter().any(|names| !names.is_empty())
+    }
+
+    /// Whether the text ends a member with one of these names past its gate.
+    pub(crate) fn ends(&self, names: &[&str]) -> bool {
+        self.forces || (self.kills && names.iter().any(|name| self.mentions(name)))
+    }
+
+    fn read(&mut self, text: &str, depth: usize) {
+        let Some(depth) = depth.checked_sub(1) else { return };
+        let commands = split(text);
+        for (at, words) in commands.iter().enumerate() {
+            let (mut plain, mut all) = (Vec::new(), words.iter().map(String::as_str));
+            while let Some(word) = all.next() {
+                match word {
+                    INTO => self.written.extend(
+                        all.next()
+                            .filter(|file| file.starts_with('/') && !file.starts_with("/dev/"))
+                            .map(str::to_owned),
+                    ),
+                    _ if plain.is_empty() && (KEYWORDS.contains(&word) || word.contains('=')) => {}
+                    _ => plain.push(word),
+                }
+                if let Some(at) = word.find("$(").or(word.find('`')) {
+                    self.read(word.get(at..).unwrap_or_default(), depth);
+                }
+            }
+            let next = commands.get(at + 1).and_then(|next| next.iter().find(|word| *word != "sudo"));
+            let is_run = next.is_some_and(|next| READERS.contains(&file_name(next)));
+            let name = plain.first().copied().map(file_name).unwrap_or_default();
+            let only_finds = plain.starts_with(&["command", "-v"]) || (name == "find" && !plain.contains(&"-exec"));
+            let runs =
+                RUNNERS.contains(&name) || READERS.contains(&name) || (is_run && matches!(name, "echo" | "printf"));
+            for from in 0..if runs && !only_finds { BEHIND } else { 1 } {
+                match plain.get(from..) {
+                    Some([line, ..]) if line.contains([' ', ';', '(']) => self.read(line, depth),
+                    Some([program, ..]) if from > 0 && HARMLESS.contains(&file_name(program)) => break,
+                    Some([program, rest @ ..]) if self.command(program, rest) => break,
+                    _ => {}
+                }
+            }
+        }
+        self.forces |= self.written.iter().any(|file| file == "/proc/sysrq-trigger");
+    }
+
+    /// Notes what a command does. Returns whether the program is known.
+    fn command(&mut self, program: &str, rest: &[&str]) -> bool {
+        let name = file_name(program);
+        let has = |words: &[&str]| rest.iter().any(|word| words.contains(word));
+        let has_letter = |letter| rest.iter().any(|w| w.starts_with('-') && !w.starts_with("--") && w.contains(letter));
+        let is_forced = has(&["--force"]) || has_letter('f');
+        let plain = without_options(rest, OF_SYSTEMCTL);
+        if !program.starts_with('-') && !HARMLESS.contains(&program) && program != "[" {
+            self.programs.insert(program.to_owned());
+        }
+        match (name, plain.as_slice()) {
+            _ if has(&["--help", "--dry-run"]) => return false,
+            ("reboot" | "poweroff" | "halt", _) => self.host(name, is_forced),
+            ("kexec", _) if has(&["-e", "--exec", "-f"]) => self.host(name, true),
+            ("init" | "telinit", ["0" | "6", ..]) => self.host(if has(&["0"]) { "poweroff" } else { "reboot" }, false),
+            ("shutdown", _) if has(&["-c", "-k", "--show"]) => {}
+            ("shutdown", _) if has(&["now", "+0", "0"]) => {
+                self.host(if has_letter('r') || has(&["--reboot"]) { "reboot" } else { "poweroff" }, false);
+            }
+            ("shutdown", _) => self.schedules = true,
+            ("kill" | "pkill" | "killall" | "killall5" | "skill", _) => self.kills |= !has(&["-0", "-l"]),
+            ("fuser", _) => self.kills |= has_letter('k') || has(&["--kill"]),
+            ("systemctl", _) if rest.iter().any(|word| word.starts_with("--when")) => self.schedules = true,
+            ("systemctl", [verb, ..]) if HOST_BY_SYSTEMCTL.contains(verb) => self.host(verb, is_forced),
+            ("systemctl", ["suspend" | "hibernate" | "hybrid-sleep", ..]) => self.forces = true,
+            ("systemctl" | "deb-systemd-invoke", [verb, units @ ..]) => {
+                let is_unordered =
+                    |word: &&str| word.ends_with("ignore-dependencies") || word.ends_with("ignore-requirements");
+                self.kills |= matches!(*verb, "kill" | "freeze") || rest.iter().any(is_unordered);
+                match *verb {
+                    "enable" if has(&["--now"]) => self.units("start", units),
+                    "disable" | "mask" if has(&["--now"]) => self.units("stop", units),
+                    verb => self.units(verb, units),
+                }
+            }
+            ("service" | "invoke-rc.d", [unit, verb, ..]) => self.units(verb, &[unit]),
+            (_, [verb, ..]) if program.starts_with("/etc/init.d/") => self.units(verb, &[name]),
+            ("mv" | "rm" | "tee" | "unlink", files) => self.write(files),
+            ("sed" | "yq", files) if has_letter('i') || has(&["--in-place", "--inplace"]) => self.write(files),
+            ("cp" | "install" | "ln" | "rsync", [.., last]) => self.write(&[last]),
+            _ if MANAGERS.contains(&name) => self.kills |= has(&ENDS),
+            _ => match TOOLS.iter().find(|(tool, _)| *tool == name) {
+                Some((_, words)) => self.forces |= words.is_empty() || has(words),
+                None => return false,
+            },
+        }
+        true
+    }
+
+    fn host(&mut self, how: &str, is_forced: bool) {
+        self.shuts_down = true;
+        self.powers_off |= matches!(how, "poweroff" | "halt");
+        self.forces |= is_forced;
+    }
+
+    fn write(&mut self, files: &[&str]) {
+        self.written.extend(files.iter().map(|file| (*file).to_owned()));
+    }
+
+    fn units(&mut self, verb: &str, names: &[&str]) {
+        // The value of a variable is not known.
+        let names = names.iter().filter(|name| !name.contains(['$', ' ']));
+        let names =
+            names.map(|name| if name.contains(['.', '*']) { (*name).to_owned() } else { format!("{name}.service") });
+        if UNITS.contains(&verb) || verb == "force-reload" {
+            self.stopped.extend(names.clone());
+        }
+        if verb.ends_with("start") || verb == "isolate" {
+            self.started.extend(names.clone());
+        }
+        if verb.contains("reload") {
+            self.reloaded.extend(names);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    use super::*;
+
+    #[test]
+    fn stops_past_a_gate_are_found_wherever_they_are_written() {
+        for text in [
+            "pkill -x etcd; sleep 3; systemctl start etcd",
+            "if ! healthy; then\n  sudo -n /usr/bin/killall -9 etcd\nfi",
+            "kill $(pidof etcd)",
+            "said=\"$(pkill etcd)\"",
+            "pgrep etcd | xargs -r kill",
+            "nohup sh -c 'sleep 2 && reboot -nf' >/dev/null &",
+            "su - root -c \"sh -c 'systemctl reboot --force'\"",
+            "echo b > /proc/sysrq-trigger",
+            "echo 'reboot -f' | sudo at now + 1 minute",
+            "systemctl kill -s KILL etcd",
+            "systemctl --job-mode=ignore-dependencies restart etcd",
+            "docker restart etcd1",
+            "LANG=C timeout 60 mysqladmin -u root shutdown",
+            "import os\nos.system('pkill etcd')",
+            "kubeadm upgrade node",
+        ] {
+            assert!(Effects::of(text).ends(&["etcd"]), "{text}");
+        }
+    }
+
+    #[test]
+    fn words_that_are_not_run_stop_nothing() {
+        for text in [
+            "echo 'please reboot' # then kill it",
+            "[ -f /run/reboot-required ] && echo reboot",
+            "kill -0 $(pidof etcd)",
+            "last reboot | grep shutdown",
+            "sudo grep kill /var/log/syslog",
+            "command -v reboot",
+            "shutdown -c",
+            "docker ps; kubeadm upgrade plan; systemctl status etcd",
+        ] {
+            assert!(!Effects::of(text).may_stop(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_scheduled_shutdown_is_not_one_that_begins_now() {
+        let of = |text| (Effects::of(text).schedules, Effects::of(text).shuts_down, Effects::of(text).powers_off);
+        assert_eq!(of("[ -f /run/reboot-required ] && shutdown -r +1"), (true, false, false));
+        assert_eq!(of("(sleep 3; systemctl reboot) &"), (false, true, false));
+        assert_eq!(of("shutdown -h now"), (false, true, true));
+    }
+
+    #[test]
+    fn units_and_files_are_named() {
+        let effects = Effects::of("service a restart; systemctl enable --now b.timer $c; cp /x /y; sed -n p /z");
+        assert_eq!((effects.stopped, effects.written), (vec!["a.service".to_owned()], vec!["/y".to_owned()]));
+        assert_eq!(effects.started, ["a.service", "b.timer"]);
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(45), ..ProptestConfig::default() })]
+
+        #[test]
+        fn no_text_hides_a_command_in_a_later_line(before in "(sh|-c|sudo|at|[ \n'\"`$()<>&|;#=\\\\\\[\\]é]|\\PC){0,60}") {
+            let text = format!("{before} \nreboot -f\n");
+            prop_assert!(Effects::of(&text).forces);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! Files whose change stops a member, such as the manifest of a static pod.
+
+use serde_json::{Map, Value};
+use wildmatch::WildMatch;
+
+use super::effects::file_name;
+
+/// Returns the files and folders that a module with these arguments may write or remove.
+pub(crate) fn written_by(module: &str, args: &Map<String, Value>) -> Vec<String> {
+    let text = |name: &str| args.get(name).and_then(Value::as_str);
+    let Some(path) = text("dest").or(text("path")).filter(|_| text("state") != Some("directory")) else {
+        return Vec::new();
+    };
+    let path = path.trim_end_matches('/');
+    // A file that is copied into a folder keeps its name, and leaves the others alone.
+    match text("src").or(text("url")).map(file_name).filter(|name| name.contains('.') && module != "unarchive") {
+        Some(name) if !file_name(path).contains('.') => vec![format!("{path}/{name}")],
+        _ => vec![path.to_owned()],
+    }
+}
+
+/// Whether a change of this path, which may be a folder, changes one of these files. In both, `*` matches any text.
+pub(crate) fn touches(path: &str, files: &[impl AsRef<str>]) -> bool {
+    fn parts(path: &str) -> impl Iterator<Item = &str> {
+        path.split('/').filter(|part| !matches!(*part, "" | "."))
+    }
+    let same = |(a, b)| WildMatch::new(a).matches(b) || WildMatch::new(b).matches(a);
+    // Much is unpacked into `/` and `/etc`, so only the two folders above a file count.
+    let is_near = |file: &str| parts(file).count().checked_sub(parts(path).count()).is_some_and(|above| above <= 2);
+    let mut files = files.iter().map(AsRef::as_ref);
+    path.starts_with('/') && files.any(|file| is_near(file) && parts(path).zip(parts(file)).all(same))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_manifest_is_changed_by_its_name_or_with_its_folder() {
+        let changes = |module: &str, args: Value| {
+            let paths = written_by(module, args.as_object().unwrap());
+            paths.iter().any(|path| touches(path, &["/etc/k/manifests/etcd.yaml"]))
+        };
+        assert!(changes("template", json!({"src": "pod.j2", "dest": "/etc/k//manifests/etcd.yaml"})));
+        assert!(changes("copy", json!({"src": "files/etcd.yaml", "dest": "/etc/k/manifests/"})));
+        assert!(changes("copy", json!({"src": "manifests", "dest": "/etc/k"})));
+        assert!(changes("unarchive", json!({"src": "all.tar", "dest": "/etc/k/manifests"})));
+        assert!(changes("file", json!({"path": "/etc/k/manifests/*.yaml", "state": "absent"})));
+        assert!(!changes("copy", json!({"src": "vip.yaml", "dest": "/etc/k/manifests"})));
+        assert!(!changes("file", json!({"path": "/etc/k/manifests", "state": "directory"})));
+        assert!(!changes("unarchive", json!({"src": "all.tar", "dest": "/"})));
+    }
+}
