@@ -89,3 +89,13 @@ fn a_refused_stop_stays_on_hold_unless_it_has_the_lock_of_dpkg() {
     cluster.restarts(1, || cluster.command(&["run", "restart", "--limit", "etcd2"]).run()).ended(0);
     assert_eq!(cluster.all(LEFT), [""; 3]);
 }
+
+#[test]
+#[ignore = "scripts/test --all"]
+fn members_that_the_run_has_installed_are_guarded() {
+    let cluster = Cluster::new();
+    cluster.all("systemctl stop etcd; mv /etc/systemd/system/etcd.service /root; systemctl daemon-reload");
+    let install = "shell: mv /root/etcd.service /etc/systemd/system; systemctl daemon-reload; systemctl start etcd";
+    let ran = cluster.play(&[install, RESTART]).run();
+    assert_eq!(ran.ended(0).lines("guard: ").iter().filter(|line| line.contains("may stop")).count(), 3, "{ran}");
+}

@@ -58,3 +58,21 @@ fn a_daemon_keeps_the_gate_and_a_later_kill_has_its_own_exit_code() {
     cluster.restarts(1, || cluster.play(&[unguarded]).run()).ended(0);
     assert_eq!(cluster.all("systemctl is-active quorate-hold-etcd"), ["active"; 3]);
 }
+
+#[test]
+#[ignore = "scripts/test --all"]
+fn a_job_of_cron_is_reported_and_a_shutdown_without_the_guard_is_left_alone() {
+    let cluster = Cluster::new();
+    let job = |command: &str| {
+        format!("cron: {{name: night, cron_file: night, user: root, hour: '4', minute: '0', job: {command}}}")
+    };
+    cluster.play(&[&job("sync")]).run().ended(0);
+    cluster.play(&[&job("/sbin/reboot")]).run().ended(15).says(&["a job in /etc/cron.d/night"]);
+    let net = [
+        "command: date",
+        "{command: shutdown -r +9, vars: {quorate_guard: none}}",
+        "command: date",
+        "command: shutdown -c",
+    ];
+    cluster.restarts(0, || cluster.play(&net).run()).ended(0);
+}

@@ -1,11 +1,11 @@
-//! Finds the members on each host, with one query per host and run.
+//! Finds the members on each host: once a run, and again before a task that shows a stop.
 
 use std::sync::Arc;
 
 use futures_util::StreamExt as _;
 
-use crate::modules::OnHost;
 use crate::modules::guard::search::Found;
+use crate::modules::{Failure, OnHost};
 use crate::transport::BoxFuture;
 
 use super::Members;
@@ -51,6 +51,26 @@ impl Members {
 }
 
 impl Asker<'_> {
+    /// Searches a host again if a task may have started a member there. Members that were found before stay, since they may only be down.
+    pub(super) async fn search_again(&self, host: &str) -> Result<(), Failure> {
+        let members = &self.engine().members;
+        if !members.state().outdated.remove(host) {
+            return Ok(());
+        }
+        let mut found = self.found(host).await?;
+        let now = Found::on(&self.fleet, host, &self.acting().reach(host).await?).await?;
+        for unit in now.units {
+            if !found.units.contains(&unit) {
+                found.units.push(unit);
+            }
+        }
+        if !now.apart.members.is_empty() {
+            (found.carriers, found.unasked, found.apart) = (now.carriers, now.unasked, now.apart);
+        }
+        members.state().found.insert(host.to_owned(), Arc::new(tokio::sync::OnceCell::new_with(Some(found))));
+        Ok(())
+    }
+
     /// Searches the other hosts of the play, so that each member is queried through its own host.
     pub(super) async fn look_for_members(&self) {
         let hosts = &self.fleet.play.lists.all;

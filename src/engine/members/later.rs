@@ -51,6 +51,15 @@ impl Asker<'_> {
         Ok(false)
     }
 
+    /// Leaves alone what a task without the guard has left on the host.
+    pub(super) async fn ignore_left(&self, host: &str) -> Result<(), Failure> {
+        let (members, root) = (&self.engine().members, self.fleet.reach_once(host).await?.once());
+        let before = members.state().later.get(host).cloned().unwrap_or_default();
+        let coming = root.coming(None, &before.processes()).await?;
+        members.ledger(host, |ledger| ledger.ignore_new(coming));
+        Ok(())
+    }
+
     async fn shows(
         &self,
         pending: &Pending,
@@ -70,7 +79,7 @@ impl Asker<'_> {
             found.unasked.as_ref().and_then(|one| one.stopped_by(&reading.effects, &reading.stopped, &found.apart));
         Ok(match reading.stops() {
             _ if reading.forces || of_unasked.is_some() => Shows::Forced,
-            true if !found.carriers.is_empty() => Shows::Forced,
+            true if !found.carriers.is_empty() || matches!(pending.kind, PendingKind::Cron { .. }) => Shows::Forced,
             true => Shows::Stop,
             false => Shows::NoStop,
         })

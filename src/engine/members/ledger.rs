@@ -45,10 +45,12 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
-    /// Starts with what is there. A shutdown that was ordered within the time of a task that has just `run` is that task's.
+    /// Starts with what is there. A shutdown or crontab from within the time of a task that has just `run` is that task's.
     pub(super) fn new(coming: Coming, run: Duration) -> Self {
         let Coming { boot, clock, pending: mut others, .. } = coming;
-        others.retain(|one| !matches!(one.kind, PendingKind::Shutdown { ordered } if clock.duration_since(ordered).unsigned_abs() < run));
+        // Both times are whole seconds.
+        let is_recent = |at| !run.is_zero() && clock.duration_since(at).unsigned_abs() < run + Duration::from_secs(1);
+        others.retain(|one| !matches!(one.kind, PendingKind::Shutdown { ordered: at } | PendingKind::Cron { written: at } if is_recent(at)));
         Self { boot, clock, others, ..Self::default() }
     }
 
@@ -66,7 +68,7 @@ impl Ledger {
         if coming.boot != self.boot {
             // A boot starts each timer again.
             let is_old = |one: &&Pending| {
-                matches!(one.kind, PendingKind::Timer { .. } | PendingKind::At)
+                matches!(one.kind, PendingKind::Timer { .. } | PendingKind::At | PendingKind::Cron { .. })
                     && self.others.iter().any(|old| old.name == one.name)
             };
             (self.others, self.abandoned) = (coming.pending.iter().filter(is_old).cloned().collect(), None);
@@ -79,13 +81,19 @@ impl Ledger {
 
     pub(super) fn add(&mut self, pending: Pending, shows: Shows) {
         let from = pending.due.unwrap_or(self.clock).max(self.clock);
-        let is_routine =
-            pending.kind == PendingKind::Timer { of_package: true } || from.duration_since(self.clock) > DAY;
+        let is_routine = matches!(pending.kind, PendingKind::Timer { of_package: true } | PendingKind::Cron { .. })
+            || from.duration_since(self.clock) > DAY;
         if shows == Shows::NoStop && is_routine {
             self.others.push(pending);
         } else {
             self.left.push(Left { pending, shows, from });
         }
+    }
+
+    /// Counts all that is new as no concern of the run.
+    pub(super) fn ignore_new(&mut self, coming: Coming) {
+        let new = self.update(coming);
+        self.others.extend(new);
     }
 
     pub(super) fn abandon_command(&mut self) {
@@ -107,7 +115,9 @@ impl Ledger {
         let is_soon = |left: &&Left| {
             let over = if left.pending.due.is_some() { LATE } else { SOON };
             let stops = left.shows == Shows::Stop || (left.shows == Shows::Forced && has_turn);
-            stops && !left.is_shutdown() && (-over..=SOON).contains(&left.from.duration_since(self.clock))
+            stops
+                && !matches!(left.pending.kind, PendingKind::Shutdown { .. } | PendingKind::Cron { .. })
+                && (-over..=SOON).contains(&left.from.duration_since(self.clock))
         };
         self.left.iter().find(is_soon).map(|left| &left.pending)
     }

@@ -55,8 +55,10 @@ pub(super) struct Members {
 
 #[derive(Default)]
 struct State {
-    /// What was found on each host, which is queried once.
+    /// What was found on each host.
     found: HashMap<String, Arc<OnceCell<Found>>>,
+    /// Hosts on which a task may have started a member since they were searched.
+    outdated: BTreeSet<String>,
     /// The members that wait for permission to be stopped, in the order of the requests, each with the host whose task asks.
     waiting: Vec<(OnHost, String)>,
     /// Whether the guard is being asked.

@@ -38,7 +38,7 @@ impl Reading {
             let new: Vec<String> = effects.programs.difference(&read).take(PROGRAMS).cloned().collect();
             let names: Vec<&str> =
                 new.iter().map(String::as_str).filter(|name| name.len() < 256 && !name.contains('\0')).collect();
-            if names.is_empty() {
+            if names.is_empty() || effects.is_quiet() {
                 break;
             }
             effects.add(&probe.scripts(folder, &names).await?);

@@ -30,6 +30,7 @@ impl Asker<'_> {
     ) -> Result<T, Halt> {
         // Another play may log in as another user.
         self.engine().members.state().roots.clear();
+        self.engine().members.state().rights.clear();
         let end = tokio::select! {
             biased;
             end = self.serve_during(rolls, play) => end,

@@ -34,7 +34,13 @@ impl Unasked {
         let health = r#"url: "http://127.0.0.1:2379/health""#;
         let guards = match (self.runtime, self.units.first()) {
             (Runtime::Process, _) => return "let systemd start etcd".to_owned(),
-            (Runtime::Pod, _) => "[kubeadm]".to_owned(),
+            (Runtime::Pod, Some(unit)) => {
+                format!(
+                    r#"{{etcd-pod: {{unit: {unit}, url: "http://127.0.0.1:2381/health", files: "{}"}}}}"#,
+                    MANIFESTS[1]
+                )
+            }
+            (Runtime::Pod, None) => "[kubeadm]".to_owned(),
             (Runtime::K3s, _) => "{k3s: {unit: k3s.service, ask: k3s kubectl get --raw /readyz/etcd}}".to_owned(),
             (_, Some(unit)) => format!("{{etcd-container: {{unit: {unit}, {health}}}}}"),
             (Runtime::Docker, None) => format!("{{etcd-container: {{unit: docker.service, {health}}}}}"),

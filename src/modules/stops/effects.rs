@@ -6,7 +6,8 @@ use super::commands::{INTO, split};
 use super::{HARMLESS, HOST_BY_SYSTEMCTL, OF_SYSTEMCTL, UNITS, without_options};
 
 /// Words of the shell that come before a command.
-const KEYWORDS: [&str; 10] = ["if", "then", "elif", "else", "while", "until", "do", "!", "{", "}"];
+const KEYWORDS: [&str; 13] =
+    ["if", "fi", "done", "esac", "then", "elif", "else", "while", "until", "do", "!", "{", "}"];
 /// Programs that run their arguments, as a command or as a script.
 const RUNNERS: [&str; 33] = [
     ".",
@@ -42,6 +43,21 @@ const RUNNERS: [&str; 33] = [
     "tmux",
     "xargs",
     "zsh",
+];
+/// Programs that stop nothing, besides those that only print.
+const QUIET: [&str; 12] = [
+    "cd",
+    "command",
+    "date",
+    "exit",
+    "hostname",
+    "journalctl",
+    "needs-restarting",
+    "pgrep",
+    "pidof",
+    "ps",
+    "set",
+    "sleep",
 ];
 /// Programs that run their input.
 const READERS: [&str; 4] = ["at", "batch", "bash", "sh"];
@@ -147,6 +163,13 @@ impl Effects {
         self.shuts_down || self.schedules || self.forces || self.kills || names.iter().any(|names| !names.is_empty())
     }
 
+    /// Whether there is a text, and all its programs are known to stop nothing.
+    pub(crate) fn is_quiet(&self) -> bool {
+        !self.text.trim().is_empty()
+            && !self.may_stop()
+            && self.programs.iter().all(|program| QUIET.contains(&program.as_str()))
+    }
+
     /// Whether the text ends a member with one of these names past its gate.
     pub(crate) fn ends(&self, names: &[&str]) -> bool {
         self.forces || (self.kills && names.iter().any(|name| self.mentions(name)))
@@ -159,11 +182,10 @@ impl Effects {
             let (mut plain, mut all) = (Vec::new(), words.iter().map(String::as_str));
             while let Some(word) = all.next() {
                 match word {
-                    INTO => self.written.extend(
-                        all.next()
-                            .filter(|file| file.starts_with('/') && !file.starts_with("/dev/"))
-                            .map(str::to_owned),
-                    ),
+                    INTO => {
+                        let is_file = |file: &&str| !file.starts_with("/dev/") && file.parse::<u8>().is_err();
+                        self.written.extend(all.next().filter(is_file).map(str::to_owned));
+                    }
                     _ if plain.is_empty() && (KEYWORDS.contains(&word) || word.contains('=')) => {}
                     _ => plain.push(word),
                 }
@@ -317,6 +339,14 @@ mod tests {
         assert_eq!(of("[ -f /run/reboot-required ] && shutdown -r +1"), (true, false, false));
         assert_eq!(of("(sleep 3; systemctl reboot) &"), (false, true, false));
         assert_eq!(of("shutdown -h now"), (false, true, true));
+    }
+
+    #[test]
+    fn a_text_is_quiet_only_if_all_of_it_is_known() {
+        assert!(Effects::of("if command -v x >/dev/null 2>&1; then echo \"${A%% *}\"; fi; hostname -I").is_quiet());
+        for text in ["", "echo x >etcd.yaml", "date; $next", "command renew", "echo $(renew)"] {
+            assert!(!Effects::of(text).is_quiet(), "{text}");
+        }
     }
 
     #[test]

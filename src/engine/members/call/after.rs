@@ -29,10 +29,17 @@ impl CallFleet<'_> {
     pub(super) async fn watch_change(&self, asker: &Asker<'_>, took: Duration) -> Result<(), Failure> {
         let row = self.ready.row;
         let is_other = row.works_on_a_quorum_system() || row.check == CheckMode::Runs || row.place != RunsOn::Host;
-        if is_other || self.given.lock().watched.is_some() || self.is_unguarded()? || !self.has_members().await? {
+        let has_asked = {
+            let given = self.given.lock();
+            given.watched.is_some() || !given.opened.is_empty()
+        };
+        if is_other || has_asked || !self.has_members().await? {
             return Ok(());
         }
         let root = asker.root(self.on).await??;
+        if self.is_unguarded()? {
+            return asker.ignore_left(self.on).await;
+        }
         asker.start_ledger(self.on, &root, took).await?;
         self.start_watch(Watched { root, reading: Reading::default(), waits_for_boot: false });
         Ok(())
@@ -42,9 +49,12 @@ impl CallFleet<'_> {
     pub(super) async fn finish(&self, asker: &Asker<'_>) -> Result<bool, Failure> {
         let (engine, members) = (self.ready.engine, &self.ready.engine.members);
         let opened = std::mem::take(&mut self.given.lock().opened);
+        if !opened.is_empty() {
+            // The task may have taken the host down.
+            let _ = asker.ignore_left(self.on).await;
+        }
         for (unit, gate, _) in opened {
             let is_own = members.gates_on(self.on).iter().any(|(own, _)| *own == unit);
-            // The task may have taken the host down.
             let _ = gate.order(if is_own { GateOrder::Shut } else { GateOrder::Leave }).await;
         }
         let (watched, mut booted) = (self.given.lock().watched.clone(), false);
@@ -163,6 +173,8 @@ impl CallFleet<'_> {
     ) -> Result<(), Failure> {
         let (engine, members, host, mode) = (self.ready.engine, &self.ready.engine.members, self.on, &shutdown.name);
         let Some(permit) = &engine.permit else { return Ok(()) };
+        // The task has run, so nothing is refused "before any change" any more.
+        engine.progress(|progress| progress.changed = true);
         let turn = async {
             let found = asker.found(host).await?;
             if let Some(unasked) = &found.unasked {

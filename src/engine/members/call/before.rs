@@ -139,6 +139,9 @@ impl CallFleet<'_> {
             Stops::Units(units) => (units.to_vec(), None),
             Stops::Host | Stops::Unknown => (Vec::new(), None),
         };
+        if effects.may_stop() {
+            asker.search_again(self.on).await?;
+        }
         let (found, signs) = (asker.found(self.on).await?, asker.guard.signs(&asker.fleet, self.on));
         for unit in named {
             if signs.fit(&unit, program) && !found.units.contains(&unit) {
@@ -239,7 +242,9 @@ impl CallFleet<'_> {
             }
         }
         let why = if units.is_empty() { Why::Ungated } else { Why::Stop };
-        units.extend(found.carriers.iter().cloned());
+        if !effects.is_quiet() {
+            units.extend(found.carriers.iter().cloned());
+        }
         Some((among(&units), why)).filter(|(on, _)| !on.units.is_empty())
     }
 

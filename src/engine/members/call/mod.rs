@@ -38,6 +38,8 @@ pub(in crate::engine) struct CallFleet<'c> {
     /// Notified when there are gates to attend to, and when the call has ended.
     changed: Notify,
     over: AtomicBool,
+    /// Whether the module runs something that may install or start a member.
+    may_start: AtomicBool,
     clock: Clock,
     /// How many stops without permission the run had seen before the call.
     unasked: usize,
@@ -80,7 +82,17 @@ impl<'c> CallFleet<'c> {
     pub(in crate::engine) fn new(ready: &'c Ready<'c>, scope: &'c HostScope<'c>, on: &'c str) -> Self {
         let (given, changed, over) = (Mutex::default(), Notify::new(), AtomicBool::new(false));
         let unasked = ready.engine.members.state().unasked.len();
-        Self { ready, scope, on, given, changed, over, clock: Clock::default(), unasked }
+        Self {
+            ready,
+            scope,
+            on,
+            given,
+            changed,
+            over,
+            may_start: AtomicBool::new(false),
+            clock: Clock::default(),
+            unasked,
+        }
     }
 
     /// Whether there are members of a cluster on the host.
@@ -140,6 +152,9 @@ impl<'c> CallFleet<'c> {
         if answer.as_ref().is_ok_and(|outcome| outcome.changed) {
             // The task has succeeded, and has not asked to stop anything.
             let _ = Box::pin(self.watch_change(&asker, started.elapsed())).await;
+        }
+        if self.may_start.load(Ordering::Relaxed) {
+            members.state().outdated.insert(self.on.to_owned());
         }
         let booted = Box::pin(self.finish(&asker)).await.map_err(|failure| joined(&answer, failure))?;
         if let Some(root) = abandoned {
@@ -234,6 +249,7 @@ impl Fleet for CallFleet<'_> {
     }
 
     fn may_run<'a>(&'a self, what: &'a Stops<'a>, script: Script<'a>) -> BoxFuture<'a, Result<(), Failure>> {
+        self.may_start.store(true, Ordering::Relaxed);
         Box::pin(self.ask(what, Effects::default(), script))
     }
 }
