@@ -80,7 +80,7 @@ mod tests {
     #[test]
     fn every_fault_has_its_own_exit_code() {
         let codes: Vec<u8> = FAULTS.iter().map(|fault| fault.exit_code()).collect();
-        assert_eq!(codes, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20]);
+        assert_eq!(codes, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 20]);
         assert!(table().contains("  12  quorum lost or not known to hold\n"));
         assert_eq!(Exit::INPUT, Exit::from(Fault::Input));
     }

@@ -186,9 +186,8 @@ impl Ready<'_> {
         let limits = limit.filter(|limit| !limit.is_zero()).into_iter().chain(self.async_limit(scope)?);
         let limit = Limit { time: limits.min(), is_detached: self.is_detached(scope) };
         let predicts = self.row.check == CheckMode::Predicts && self.row.place == RunsOn::Host && checks != Some(true);
-        let file = if predicts { fleet.member_file(&call.args) } else { None };
         let work = async {
-            if let Some(file) = file {
+            if predicts && let Some(file) = fleet.member_file(&call.args).await? {
                 // A file that stays as it is stops nothing.
                 let (args, probe, run_dir) = (call.args.clone(), call.probe.clone(), call.run_dir.clone());
                 let trial = Call { args, probe, run_dir, change: None, fleet: &self.fleet, say: &|_| Ok(()), ..call };

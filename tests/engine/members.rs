@@ -161,6 +161,12 @@ async fn the_wait_for_a_turn_does_not_count_against_a_time_limit() {
     assert_eq!(stops_by(&cluster, "{service: {name: etcd, state: restarted}, timeout: 6}").await.0, 0);
 }
 
+#[tokio::test]
+async fn a_refusal_does_not_hide_a_member_that_the_run_has_left_down() {
+    let task = "{service: {name: etcd, state: stopped}, run_once: true, delegate_to: '{{ item }}', loop: [m1, m2]}";
+    assert_eq!(stops_by(&Cluster::new(), task).await, (11, [1, 0, 0]));
+}
+
 async fn one_is_down_at_a_time(described: bool) {
     let seed = TestRng::from_seed(RngAlgorithm::ChaCha, &[7; 32]);
     let mut runner = TestRunner::new_with_rng(Config::default(), seed);

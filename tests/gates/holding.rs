@@ -47,9 +47,11 @@ fn kills_conflicts_and_forced_reboots_take_turns() {
     let cluster = Cluster::new();
     cluster.unit("etcd.service.d/once.conf", "[Service]\nRestart=no");
     cluster.all("printf '#!/bin/sh\\npkill -x etcd; sleep 2; systemctl restart etcd\\n' >/usr/local/bin/mend; chmod +x /usr/local/bin/mend");
-    cluster.takes_turns(&["command: mend"]);
+    cluster.takes_turns(&["shell: cd /usr/local && bin/mend"]);
     let start = "service: {name: etcd, state: started}";
     cluster.takes_turns(&["command: pkill -9 -x etcd", start]);
+    let later = "shell: (sleep 4; kill {{ etcd.stdout }}) >/dev/null 2>&1 &";
+    cluster.takes_turns(&["{command: pidof etcd, register: etcd}", later, start]);
     cluster.unit("upkeep.service", "[Unit]\nConflicts=etcd.service\n[Service]\nExecStart=/bin/sleep infinity");
     cluster.takes_turns(&["systemd: {name: upkeep, state: started}", start]);
     cluster.takes_turns(&["{shell: sync; sleep 2; reboot -f, async: 1, poll: 0}"]);
@@ -59,8 +61,9 @@ fn kills_conflicts_and_forced_reboots_take_turns() {
 #[ignore = "scripts/test --all"]
 fn a_stop_that_no_text_shows_halts_the_run_and_is_not_reported_as_safe() {
     let cluster = Cluster::new();
+    cluster.unit("etcd.service.d/always.conf", "[Service]\nRestart=always");
     cluster.all("cp /bin/kill /usr/local/bin/tool");
-    let task = "{shell: tool -9 $(pidof etcd), throttle: 1, ignore_errors: true}";
+    let task = "{shell: tool $(pidof etcd), throttle: 1, ignore_errors: true}";
     let ran = cluster.restarts(1, || cluster.play(&[task, RESTART]).run());
     ran.ended(2).says(&["etcd.service has ended", "without the guard's permission"]);
     cluster.last_report().says(&["served: not known"]);

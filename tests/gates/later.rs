@@ -18,6 +18,10 @@ fn reboots_of_the_next_minutes_are_part_of_their_task() {
 fn restarts_by_timers_jobs_and_processes_are_part_of_their_task() {
     let cluster = Cluster::new();
     cluster.takes_turns(&["command: systemd-run --on-active=3 --timer-property=AccuracySec=1 systemctl restart etcd"]);
+    cluster.unit("renewed.path", "[Path]\nPathChanged=/etc/etcd.crt");
+    cluster.unit("renewed.service", "[Service]\nExecStart=/bin/sh -c 'sleep 2; systemctl restart etcd'");
+    cluster.all("touch /etc/etcd.crt; systemctl start renewed.path");
+    cluster.takes_turns(&["copy: {content: new, dest: /etc/etcd.crt}"]);
     cluster.takes_turns(&["shell: date; systemctl restart --no-block etcd"]);
     cluster.takes_turns(&["service: {name: etcd, state: restarted, no_block: true}"]);
     cluster.takes_turns(&[

@@ -64,6 +64,7 @@ impl Asker<'_> {
                 found.units.push(unit);
             }
         }
+        found.apart.watched.clone_from(&now.apart.watched);
         if !now.apart.members.is_empty() {
             (found.carriers, found.unasked, found.apart) = (now.carriers, now.unasked, now.apart);
         }

@@ -171,7 +171,7 @@ impl Engine<'_> {
     /// Keeps a gate's answer, and reports stops that the guard was not asked about.
     fn note_answer(&self, host: &str, unit: &str, answer: &GateAnswer) {
         let mut state = self.members.state();
-        let may_boot = state.may_go_down(host);
+        let (may_boot, may_end) = (state.may_stop(host, None), state.may_stop(host, Some(unit)));
         let Some(gates) = state.gates.get_mut(host).filter(|_| answer.at.is_some()) else { return };
         let Some(gate) = gates.get_mut(unit) else { return };
         let (booted, differs) = (gate.last.boot != answer.boot, gate.last.at != answer.at);
@@ -184,7 +184,7 @@ impl Engine<'_> {
         drop(state);
         if booted && !may_boot {
             self.report_unasked(host, "the host has rebooted");
-        } else if answer.ended {
+        } else if answer.ended && !may_end {
             self.report_unasked(host, &format!("{unit} has ended"));
         } else if answer.passed_alone {
             let what = format!("while this run was silent, {unit} has stopped in its turn, but");

@@ -120,11 +120,12 @@ struct Down {
 }
 
 impl State {
-    /// Whether the run has allowed for a reboot of the host.
-    fn may_go_down(&self, host: &str) -> bool {
+    /// Whether the run has allowed this member on the host to stop, or any.
+    fn may_stop(&self, host: &str, unit: Option<&str>) -> bool {
         let mut allowed =
             self.holders.iter().chain(&self.turn).chain(&self.freed).chain(self.down.iter().map(|down| &down.on));
-        allowed.any(|on| on.host == host) || self.unguarded.contains(host)
+        let is_meant = |on: &OnHost| on.host == host && unit.is_none_or(|unit| on.units.iter().any(|one| one == unit));
+        allowed.any(is_meant) || (unit.is_none() && self.unguarded.contains(host))
     }
 }
 

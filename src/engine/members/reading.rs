@@ -35,7 +35,7 @@ impl Reading {
     ) -> Result<Self, Failure> {
         let mut read: BTreeSet<String> = ["systemctl", "sleep", "sudo"].map(str::to_owned).into();
         for _ in 0..DEPTH {
-            let new: Vec<String> = effects.programs.difference(&read).take(PROGRAMS).cloned().collect();
+            let new: Vec<String> = effects.paths().difference(&read).take(PROGRAMS).cloned().collect();
             let names: Vec<&str> =
                 new.iter().map(String::as_str).filter(|name| name.len() < 256 && !name.contains('\0')).collect();
             if names.is_empty() || effects.is_quiet() {
@@ -57,6 +57,13 @@ impl Reading {
             stopped.extend(others);
         }
         let members = found.units.iter().filter(|unit| stopped.contains(unit)).cloned().collect();
+        let mut processes = Vec::new();
+        for unit in found.units.iter().filter(|_| !effects.killed.is_empty()) {
+            let state = probe.unit(unit).await.unwrap_or_default();
+            processes.extend(state.main_pid());
+        }
+        processes.extend(found.apart.members.iter().map(|(_, process)| *process).filter(|process| *process != 0));
+        effects.forces |= processes.iter().any(|process| effects.killed.contains(process));
         let names = found.units.iter().chain(&signs.units).chain(&signs.programs);
         let names: Vec<&str> =
             names.filter_map(|name| name.split(['.', '@', '*', '-']).next()).filter(|name| !name.is_empty()).collect();

@@ -38,7 +38,9 @@ impl Asker<'_> {
             never = self.renew_locks() => match never {},
         };
         self.guard.release_locks(&self.fleet).await;
-        end
+        // Whatever has ended the play, a member that it leaves down matters more.
+        let members = &self.engine().members;
+        end.map_err(|halt| if members.alone().is_empty() { halt } else { halt.joined(members.left_down()) })
     }
 
     async fn serve_during<T>(&self, rolls: bool, play: impl Future<Output = Result<T, Halt>>) -> Result<T, Halt> {

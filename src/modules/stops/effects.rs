@@ -115,6 +115,8 @@ pub(crate) struct Effects {
     pub(crate) forces: bool,
     /// Ends some process past any gate.
     pub(crate) kills: bool,
+    /// The processes that it ends by their numbers.
+    pub(crate) killed: Vec<u32>,
     /// Units that are stopped or restarted.
     pub(crate) stopped: Vec<String>,
     /// Units that are started or restarted.
@@ -125,6 +127,8 @@ pub(crate) struct Effects {
     pub(crate) written: Vec<String>,
     /// All programs, as the text names them.
     pub(crate) programs: BTreeSet<String>,
+    /// Folders that the text enters, or keeps in variables.
+    folders: BTreeSet<String>,
     /// All that was read.
     text: String,
 }
@@ -150,6 +154,26 @@ impl Effects {
     /// Whether the text has this word anywhere.
     pub(crate) fn mentions(&self, word: &str) -> bool {
         self.text.contains(word)
+    }
+
+    /// Returns the paths at which the programs may be. A path that is relative, or has a variable, may mean any folder that the text names.
+    pub(crate) fn paths(&self) -> BTreeSet<String> {
+        let beside = self.programs.iter().filter_map(|program| Some(program.rsplit_once('/')?.0));
+        let folders = self.folders.iter().map(String::as_str).chain(beside.filter(|folder| folder.starts_with('/')));
+        let mut paths = self.programs.clone();
+        for folder in folders.take(BEHIND) {
+            for program in self.programs.iter().filter(|program| program.contains(['/', '.', '$'])) {
+                paths.insert(match program.split_once('/') {
+                    Some((first, rest)) if first.contains('$') => format!("{folder}/{rest}"),
+                    // What is left of `$(dirname "$0")/next`.
+                    Some(("", rest)) if !rest.contains('/') => format!("{folder}/{rest}"),
+                    Some(("", _)) => continue,
+                    None if program.contains('$') && self.folders.contains(folder) => folder.to_owned(),
+                    _ => format!("{folder}/{program}"),
+                });
+            }
+        }
+        paths
     }
 
     /// Whether the text runs a program with this file name.
@@ -189,6 +213,8 @@ impl Effects {
                     _ if plain.is_empty() && (KEYWORDS.contains(&word) || word.contains('=')) => {}
                     _ => plain.push(word),
                 }
+                self.folders
+                    .extend(word.split_once("=/").filter(|_| plain.len() < 2).map(|(_, folder)| format!("/{folder}")));
                 if let Some(at) = word.find("$(").or(word.find('`')) {
                     self.read(word.get(at..).unwrap_or_default(), depth);
                 }
@@ -231,7 +257,11 @@ impl Effects {
                 self.host(if has_letter('r') || has(&["--reboot"]) { "reboot" } else { "poweroff" }, false);
             }
             ("shutdown", _) => self.schedules = true,
-            ("kill" | "pkill" | "killall" | "killall5" | "skill", _) => self.kills |= !has(&["-0", "-l"]),
+            ("kill" | "pkill" | "killall" | "killall5" | "skill", targets) if !has(&["-0", "-l"]) => {
+                self.kills = true;
+                self.killed.extend(targets.iter().filter_map(|target| target.parse::<u32>().ok()));
+            }
+            ("cd" | "pushd", [folder, ..]) => self.folders.extend([(*folder).to_owned()]),
             ("fuser", _) => self.kills |= has_letter('k') || has(&["--kill"]),
             ("systemctl", _) if rest.iter().any(|word| word.starts_with("--when")) => self.schedules = true,
             ("systemctl", [verb, ..]) if HOST_BY_SYSTEMCTL.contains(verb) => self.host(verb, is_forced),
@@ -346,6 +376,15 @@ mod tests {
         assert!(Effects::of("if command -v x >/dev/null 2>&1; then echo \"${A%% *}\"; fi; hostname -I").is_quiet());
         for text in ["", "echo x >etcd.yaml", "date; $next", "command renew", "echo $(renew)"] {
             assert!(!Effects::of(text).is_quiet(), "{text}");
+        }
+    }
+
+    #[test]
+    fn scripts_are_looked_for_in_the_folders_that_a_text_names() {
+        for text in
+            ["cd /opt/m && sh a.sh", "D=/opt/m; \"$D/a.sh\"", "S=/opt/m/a.sh; $S", "/opt/m/b; $(dirname $0)/a.sh"]
+        {
+            assert!(Effects::of(text).paths().contains("/opt/m/a.sh"), "{text}");
         }
     }
 

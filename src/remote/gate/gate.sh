@@ -18,14 +18,30 @@ note_life() {
     is_alive "$pid" && [ "$(shown ActiveState)" = active ] || return 0
     started=$(sed 's/.*) //' "/proc/$pid/stat" | cut -d' ' -f20)
     [ $((now - ${started:-0} / 100)) -gt 2 ] || case $(shown NRestarts) in '' | 0) ;; *) return 0 ;; esac
-    echo "$pid $(shown InvocationID)" >"$home/lives/$run"
+    echo "$pid" "i$(shown InvocationID)" $(listeners "$pid") >"$home/lives/$run"
+}
+
+# Prints the descriptors on which a process listens. The kernel lists such sockets first (proc_net(5); their state is 0A).
+listeners() {
+    sockets=$(for table in tcp tcp6; do sed -nE '1d; / 0A /!q; s/^ *([^ ]+ +){9}([0-9]+) .*/socket:[\2]/p' "/proc/$1/net/$table"; done 2>/dev/null)
+    [ -z "$sockets" ] || find "/proc/$1/fd" -printf '%f %l\n' 2>/dev/null | grep -F "$sockets" | cut -d' ' -f1
+}
+
+# A process that a signal ends may take seconds for that, but closes its ports first. Gives it that time.
+wait_for_exit() {
+    for descriptor in $descriptors; do
+        [ ! -e "/proc/$pid/fd/$descriptor" ] || continue
+        timeout 9 tail -s 0.2 --pid="$pid" -f /dev/null || note_life
+        return
+    done
 }
 
 # Prints `ended` if the member's process has ended without permission. A service may replace its process and go on.
 compare_life() {
-    if { read -r pid invocation <"$home/lives/$run"; } 2>/dev/null; then
+    if { read -r pid invocation descriptors <"$home/lives/$run"; } 2>/dev/null; then
+        [ -z "$1" ] || is_open || wait_for_exit
         ! is_alive "$pid" || return 0
-        is_open || { [ -n "$invocation" ] && [ "$invocation" = "$(shown InvocationID)" ] && is_alive "$(process)"; } ||
+        is_open || { [ "$invocation" != i ] && [ "$invocation" = "i$(shown InvocationID)" ] && is_alive "$(process)"; } ||
             [ ! -e "$home/lives/$run" ] || echo ended
         rm -f "$home/lives/$run"
     fi
@@ -41,7 +57,7 @@ look() {
         is_alive "$number" && [ "$(shown ActiveState)" != active ] || rm -f "$home/passing"
     fi
     arm
-    compare_life
+    compare_life "$1"
     waits || { [ -n "$1" ] && [ -n "$(waiting_job)" ]; } || { echo free && return; }
     if is_open || [ -e "$home/passing" ]; then echo passing && return; fi
     [ ! -e "$home/held" ] || askers | grep -qvxFf "$home/held" || echo held

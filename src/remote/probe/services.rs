@@ -23,13 +23,15 @@ pub(crate) enum Runtime {
     Process,
 }
 
-/// The members of etcd that run apart from the host's units.
+/// The members of etcd that run apart from the host's units, and what else may restart a member without a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Apart {
     /// Each with its process, which is 0 for a static pod that is not running.
     pub(crate) members: Vec<(Runtime, u32)>,
     /// The units that were found and run such a member.
     pub(crate) carriers: Vec<String>,
+    /// The files and folders that path units watch, on a host with units of members.
+    pub(crate) watched: Vec<String>,
     /// The checksum of the manifests of etcd.
     pub(crate) manifests: String,
     /// Identifies the program of the running kubelet.
@@ -60,6 +62,7 @@ impl Apart {
         Self {
             members: of("apart ").filter_map(member).collect(),
             carriers: of("carries ").map(str::to_owned).collect(),
+            watched: of("watched ").map(str::to_owned).collect(),
             manifests: of("manifests ").collect(),
             kubelet: of("kubelet ").map(str::to_owned).next(),
             new_kubelet: of("new kubelet").next().is_some(),
@@ -132,6 +135,7 @@ for folder in /etc/systemd/system /run/systemd/system /usr/local/lib/systemd/sys
         case " $known " in *" $unit "*) ;; *) known="$known $unit"; printf '%s\n' "down $unit" ;; esac
     done
     set +f
+    [ -z "$known" ] || sed -nE 's/^(Path[A-Za-z]*|DirectoryNotEmpty) *= *(\/[^%]*).*/watched \2/p' "$folder"/*.path 2>/dev/null
 done
 "#,
     include_str!("containers.sh")

@@ -18,8 +18,8 @@ use super::{CallFleet, Watched};
 
 /// How long a host may be silent after a script that is not known to reboot it.
 const SILENT: Duration = Duration::from_secs(30);
-/// How long logind may take to start a shutdown after the command has returned.
-const ORDERED: Duration = Duration::from_secs(1);
+/// How long logind may take to start a shutdown, or a member to act on a signal, after the command has returned.
+const ORDERED: Duration = Duration::from_secs(2);
 /// How long to wait for a member that a later task may have to start: after the task that ended it, and after each further one.
 const FIRST: Duration = Duration::from_secs(20);
 const FURTHER: Duration = Duration::from_secs(5);
@@ -93,7 +93,7 @@ impl CallFleet<'_> {
         let (mut shutdown, mut answered, mut goes_down) =
             (None, started, effects.shuts_down && !watched.waits_for_boot);
         let mut said = String::new();
-        if goes_down {
+        if goes_down || effects.kills || effects.forces {
             tokio::time::sleep(ORDERED).await;
         }
         loop {

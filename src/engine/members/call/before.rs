@@ -46,12 +46,20 @@ impl CallFleet<'_> {
         }
     }
 
-    /// Returns a path that a module with these arguments may change, and whose change stops a member.
-    pub(in crate::engine) fn member_file(&self, args: &Map<String, Value>) -> Option<String> {
-        let (written, asker) = (written_by(self.ready.row.name, args), self.asker()?);
-        written
-            .into_iter()
-            .find(|path| touches(path, &MANIFESTS) || touches(path, &asker.guard.files(&asker.fleet, self.on)))
+    /// Returns a path that a module with these arguments may change, and whose change may stop a member.
+    pub(in crate::engine) async fn member_file(&self, args: &Map<String, Value>) -> Result<Option<String>, Failure> {
+        let (Some(path), Some(asker)) = (written_by(self.ready.row.name, args), self.asker()) else { return Ok(None) };
+        if touches(&path, &MANIFESTS) || touches(&path, &asker.guard.files(&asker.fleet, self.on)) {
+            return Ok(Some(path));
+        }
+        let watched = match asker.found(self.on).await {
+            Ok(found) => found.apart.watched,
+            Err(failure) if failure.lost => return Err(failure),
+            // The task may have a login of its own, or a host on which little works yet.
+            Err(_) => Vec::new(),
+        };
+        let is_watched = touches(&path, &watched) || watched.iter().any(|folder| path.starts_with(folder));
+        Ok(is_watched.then_some(path))
     }
 
     /// Asks for permission to change a file of a member.
