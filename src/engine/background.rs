@@ -68,6 +68,12 @@ impl Ready<'_> {
         }
         let delegate = self.delegate(scope)?;
         let has_members = CallFleet::new(self, scope, delegate.as_deref().unwrap_or(scope.host)).has_members().await?;
+        if has_members {
+            let place = &self.task.place;
+            self.engine.warn_once(format!(
+                "{place}: on a host with a cluster member, the playbook waits for this task despite `poll: 0`"
+            ));
+        }
         Ok(if has_members { Pace::Within } else { Pace::Background })
     }
 

@@ -160,8 +160,9 @@ impl Ready<'_> {
         let stopping = || self.engine.interrupt.wish() != Wish::None;
         let options = &self.engine.run.options;
         let playbook_dir = scope.playbook_dir();
+        let name = self.fleet.name_of(host);
         // A task whose own connection leads to this machine has nothing to do with the members on the host.
-        let fleet = CallFleet::new(self, scope, if elsewhere { "localhost" } else { host });
+        let fleet = CallFleet::new(self, scope, if elsewhere { "localhost" } else { name.as_deref().unwrap_or(host) });
         let call = Call {
             host: scope.host,
             module: &self.task.module,

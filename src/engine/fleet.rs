@@ -42,6 +42,20 @@ impl<'f> PlayFleet<'f> {
         HostScope { play: Some(self.play), ..HostScope::new(self.engine.run, &self.engine.store, host) }
     }
 
+    /// Returns the address that the inventory gives a host.
+    pub(super) fn address(&self, host: &str) -> Option<String> {
+        self.var(host, "ansible_host")?.as_str().map(str::to_owned)
+    }
+
+    /// Returns the inventory's name for a host that a task names by its address, so that its members do not count twice.
+    pub(super) fn name_of(&self, address: &str) -> Option<String> {
+        if self.engine.run.known(address) || matches!(address, "localhost" | "127.0.0.1" | "::1") {
+            return None;
+        }
+        let mut hosts = self.inventory().into_iter().filter(|host| self.address(host).as_deref() == Some(address));
+        hosts.next().filter(|_| hosts.next().is_none())
+    }
+
     /// Connects to the host, unless there is already a connection.
     pub(super) async fn reach(&self, host: &'f str) -> Result<Probe, Failure> {
         self.reach_with(host, true).await

@@ -108,10 +108,7 @@ async fn one(call: &Call<'_>, name: &str, wish: &Wish<'_>, idle: bool) -> Result
             // A unit may conflict with a member, or run a script.
             _ => Stops::Unknown,
         };
-        let mut text = format!("systemctl {} '{id}'", step.verb());
-        if unit.kind() == "oneshot" && *step != UnitAction::Stop {
-            text.extend(unit.exec_start().iter().map(|command| format!("\n{}", command.argv.join(" "))));
-        }
+        let text = format!("systemctl {} '{id}'", step.verb());
         call.fleet.may_run(&stops, Script { text: &text, folder: None }).await?;
     }
     if let Some(change) = &call.change {

@@ -102,3 +102,21 @@ fn members_that_the_run_has_installed_are_guarded() {
     let ran = cluster.play(&[install, RESTART]).run();
     assert_eq!(ran.ended(0).lines("guard: ").iter().filter(|line| line.contains("may stop")).count(), 3, "{ran}");
 }
+
+#[test]
+#[ignore = "scripts/test --all"]
+fn stops_by_detours_take_turns() {
+    let cluster = Cluster::new();
+    cluster.unit("etcd.service.d/always.conf", "[Service]\nRestart=always");
+    cluster.unit("mend.service", "[Service]\nType=oneshot\nExecStart=/bin/sh -c '~/mend'\nUser=root");
+    cluster.all("echo 'pkill -x etcd' >/root/mend; chmod +x /root/mend");
+    cluster.takes_turns(&["command: systemctl start mend"]);
+    let ssh = format!("ssh -F {} root@{{{{ inventory_hostname }}}}", cluster.lab.ssh_config().display());
+    cluster.takes_turns(&[&format!("{{command: '{ssh} systemctl restart etcd', delegate_to: localhost}}")]);
+    cluster.takes_turns(&["{service: {name: etcd, state: restarted}, delegate_to: '{{ ansible_host }}'}"]);
+    let selected = "$(systemctl list-units --plain --type=service | grep etcd | cut -d' ' -f1)";
+    let again = "for time in 1 2 3 4 5; do systemctl daemon-reexec; sleep 0.5; done";
+    cluster.takes_turns(&[&format!(
+        "shell: test \"{selected}\" = etcd.service && systemctl restart --no-block etcd; {again}"
+    )]);
+}

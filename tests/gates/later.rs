@@ -60,7 +60,7 @@ fn a_daemon_keeps_the_gate_and_a_later_kill_has_its_own_exit_code() {
     cluster.restarts(3, || cluster.command(&["run", "etcd-restart"]).run()).ended(0);
     let unguarded = "{command: timeout 30 systemctl restart etcd, vars: {quorate_guard: none}, run_once: true}";
     cluster.restarts(1, || cluster.play(&[unguarded]).run()).ended(0);
-    assert_eq!(cluster.all("systemctl is-active quorate-hold-etcd"), ["active"; 3]);
+    assert_eq!(cluster.all("systemctl is-active 'quorate-hold-*'"), ["active"; 3]);
 }
 
 #[test]

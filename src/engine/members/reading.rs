@@ -10,6 +10,8 @@ use crate::remote::Probe;
 /// How many scripts deep a command is followed, and how many programs are looked up at each step.
 const DEPTH: usize = 3;
 const PROGRAMS: usize = 200;
+/// How many started units are read.
+const UNITS: usize = 8;
 
 /// A text, read for one host.
 #[derive(Clone, Debug, Default)]
@@ -33,6 +35,11 @@ impl Reading {
         probe: &Probe,
         (found, signs): (&Found, &Signs),
     ) -> Result<Self, Failure> {
+        // Such a unit is a script by another name.
+        for unit in effects.started.clone().iter().filter(|unit| !found.units.contains(unit)).take(UNITS) {
+            let state = probe.unit(unit).await.ok().filter(|state| state.kind() == "oneshot").unwrap_or_default();
+            state.exec_start().iter().for_each(|command| effects.add(&command.argv.join(" ")));
+        }
         let mut read: BTreeSet<String> = ["systemctl", "sleep", "sudo"].map(str::to_owned).into();
         for _ in 0..DEPTH {
             let new: Vec<String> = effects.paths().difference(&read).take(PROGRAMS).cloned().collect();

@@ -122,7 +122,7 @@ pub(crate) struct Effects {
     /// Units that are started or restarted.
     pub(crate) started: Vec<String>,
     /// Units that are reloaded.
-    pub(crate) reloaded: Vec<String>,
+    reloaded: Vec<String>,
     /// Files that are written, moved or removed.
     pub(crate) written: Vec<String>,
     /// All programs, as the text names them.
@@ -174,6 +174,19 @@ impl Effects {
             }
         }
         paths
+    }
+
+    /// Whether the text may reload this unit.
+    pub(crate) fn reloads(&self, unit: &str) -> bool {
+        self.reloaded.iter().any(|name| wildmatch::WildMatch::new(name).matches(unit))
+    }
+
+    /// Returns the words that may name other hosts on which the text runs commands.
+    pub(crate) fn other_hosts(&self) -> BTreeSet<&str> {
+        let logs_in =
+            ["ssh", "sshpass", "pdsh", "pssh", "parallel-ssh", "clush"].iter().any(|program| self.runs(program));
+        let text = if logs_in { self.text.as_str() } else { "" };
+        text.split(|c: char| !c.is_alphanumeric() && !"._-:".contains(c)).filter(|word| !word.is_empty()).collect()
     }
 
     /// Whether the text runs a program with this file name.
@@ -302,6 +315,9 @@ impl Effects {
 
     fn units(&mut self, verb: &str, names: &[&str]) {
         // The value of a variable is not known.
+        if verb.contains("reload") && names.iter().any(|name| name.contains('$')) {
+            self.reloaded.push("*".to_owned());
+        }
         let names = names.iter().filter(|name| !name.contains(['$', ' ']));
         let names =
             names.map(|name| if name.contains(['.', '*']) { (*name).to_owned() } else { format!("{name}.service") });
@@ -386,6 +402,12 @@ mod tests {
         {
             assert!(Effects::of(text).paths().contains("/opt/m/a.sh"), "{text}");
         }
+    }
+
+    #[test]
+    fn a_unit_in_a_variable_may_be_any_unit_that_is_reloaded() {
+        assert!(Effects::of("for s in a b; do systemctl reload $s; done").reloads("etcd.service"));
+        assert!(!Effects::of("systemctl daemon-reload; service nginx reload").reloads("etcd.service"));
     }
 
     #[test]

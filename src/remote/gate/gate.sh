@@ -67,7 +67,7 @@ look() {
 write_units() {
     # In a command line, systemd reads a backslash as an escape.
     escaped=$(printf %s "$unit" | sed 's/\\/\\\\/g')
-    [ -s "$units/$(gate_unit)" ] || printf '%s\n' '[Unit]' "Description=quorate's gate before the stops of $unit" DefaultDependencies=no \
+    [ -s "$units/$(gate_unit)" ] || printf '%s\n' '[Unit]' "Description=quorate's gate before the stops of a cluster member" DefaultDependencies=no \
         IgnoreOnIsolate=yes "PartOf=$unit" "After=$unit $keeper" Conflicts=shutdown.target Before=shutdown.target \
         '[Service]' Type=oneshot RemainAfterExit=yes StartLimitInterval=0 \
         "ExecStop=-/bin/sh $program stop $escaped" >"$units/$(gate_unit)" || return 1
@@ -94,7 +94,7 @@ put() {
     rm -f "$home/refuses"
     echo "$(($1 - now)) $2" >"$home/rule.new" && mv "$home/rule.new" "$home/rule" && write_units || return 1
     systemctl "$start" --job-mode=ignore-dependencies "$keeper" && arm || return 1
-    case $(systemctl show --property=ActiveState,TimeoutStopUSec,ExecStop -- "$(gate_unit)" | sort | tr '\n' ' ') in
+    case $(ask show --property=ActiveState,TimeoutStopUSec,ExecStop -- "$(gate_unit)" | sort | tr '\n' ' ') in
     ActiveState=failed* | ActiveState=inactive*) ;;
     *"$program stop "*USec=infinity' ' | *"$program stop "*USec=0' ') return 0 ;;
     esac
@@ -162,6 +162,6 @@ hold)
 refuse) waits || printf '' >"$home/refuses" ;;
 stay) echo $((now + $4)) >"$home/stays/$run" ;;
 leave) lock; leave "$run" $4 ;;
-stop) wait_for_permission ;;
-keep) keep ;;
+stop) patience=endless && wait_for_permission ;;
+keep) patience=endless && keep ;;
 esac

@@ -22,8 +22,19 @@ tick() {
     now=${now%.*}
 }
 choose() { unit=$1 home=$gates/$1; }
-shown() { systemctl show --property="$1" -- "${2:-$unit}" | sed -n "s/^$1=//p"; }
-gate_unit() { printf 'quorate-hold-%s.service' "$(printf %s "${unit%.service}" | tr '@\\' '::')"; }
+# systemd does not answer while it replaces itself, which must not look like a member that has ended. `patience` counts the attempts.
+patience=50
+ask() {
+    attempts=0
+    until systemctl "$@" 2>/dev/null; do
+        attempts=$((attempts + 1))
+        [ $attempts != "$patience" ] || return 1
+        sleep 0.2
+    done
+}
+shown() { ask show --property="$1" -- "${2:-$unit}" | sed -n "s/^$1=//p"; }
+# Playbooks select units by parts of their names, so the gate does not have that of its member.
+gate_unit() { printf %s "$unit" | cksum | { read -r sum _ && echo "quorate-hold-$sum.service"; }; }
 goes_down() { [ "$(systemctl is-system-running 2>/dev/null)" = stopping ]; }
 has_any() { [ -e "$1" ]; }
 is_open() { [ -e "$home/granted" ] || [ -e "$home/open" ] || has_any "$home"/turns/*; }
@@ -53,7 +64,7 @@ process() {
 
 # Prints the number of the member's job that waits in systemd's queue. Once a stop has reached the gate, jobs of any type wait behind it.
 waiting_job() {
-    systemctl list-jobs --no-legend --full --no-pager | while read -r id name type state; do
+    ask list-jobs --no-legend --full --no-pager | while read -r id name type state; do
         [ "$name" = "$unit" ] && [ "$state" = waiting ] || continue
         case $type in stop | restart) echo "$id" ;; *) [ ! -e "$home/request" ] || echo "$id" ;; esac
     done

@@ -57,6 +57,11 @@ impl CallFleet<'_> {
             let is_own = members.gates_on(self.on).iter().any(|(own, _)| *own == unit);
             let _ = gate.order(if is_own { GateOrder::Shut } else { GateOrder::Leave }).await;
         }
+        let others = std::mem::take(&mut self.given.lock().others);
+        for host in others {
+            // The play must know of a stop that waits there before it ends.
+            let _ = engine.look_at_gates(&host, true).await;
+        }
         let (watched, mut booted) = (self.given.lock().watched.clone(), false);
         let permitted = self.given.lock().permitted.clone();
         if let Some(watched) = &watched {

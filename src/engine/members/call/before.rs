@@ -6,7 +6,7 @@ use crate::events::{Fault, Kind};
 use crate::modules::guard::search::Found;
 use crate::modules::guard::unasked::MANIFESTS;
 use crate::modules::stops::{Effects, touches, written_by};
-use crate::modules::{Failure, OnHost, Script, Stops};
+use crate::modules::{Failure, Fleet as _, OnHost, Script, Stops};
 use crate::playbook::{Scope as _, Variable};
 use crate::remote::{Change, GateOrder, Probe};
 
@@ -88,6 +88,7 @@ impl CallFleet<'_> {
         if self.is_unguarded()? {
             return self.open_gates(&asker).await;
         }
+        self.gate_others(&asker, &effects).await?;
         let found = self.members(&asker, stops, &mut effects).await?;
         if !found.has_members() {
             return Ok(());
@@ -119,13 +120,28 @@ impl CallFleet<'_> {
         match self.needs_turn(&asker, stops, (&found, all), &reading) {
             Some((on, why)) => self.take_turn(&asker, on, why, &root).await?,
             // Some programs end when they are told to reload.
-            None if reading.effects.reloaded.iter().any(|unit| found.units.contains(unit)) => self.go_singly().await?,
+            None if found.units.iter().any(|unit| reading.effects.reloads(unit)) => self.go_singly().await?,
             None => {}
         }
         if engine.permit.is_some() {
             let waits_for_boot = *stops == Stops::Host && script.text.is_empty();
             self.start_watch(Watched { root, reading, waits_for_boot });
         }
+        Ok(())
+    }
+
+    /// Puts gates on the hosts of the inventory that a script logs in to. The play attends to them.
+    async fn gate_others(&self, asker: &Asker<'_>, effects: &Effects) -> Result<(), Failure> {
+        let named = effects.other_hosts();
+        if named.is_empty() || self.ready.engine.permit.is_none() {
+            return Ok(());
+        }
+        let mut hosts = asker.fleet.inventory();
+        hosts.retain(|host| {
+            named.contains(host.as_str()) || asker.fleet.address(host).is_some_and(|at| named.contains(at.as_str()))
+        });
+        asker.put_gates_on(&hosts).await?;
+        self.given.lock().others = hosts;
         Ok(())
     }
 

@@ -55,6 +55,8 @@ struct Given<'c> {
     attends: Option<Listed<'c>>,
     /// The gates that are open because the guard is disabled, by unit.
     opened: Vec<(String, Gate, Listed<'c>)>,
+    /// Other hosts that the call logs in to.
+    others: Vec<String>,
     /// The members that cannot be asked, as they were before the call.
     apart: Option<(Probe, Apart)>,
     /// Keeps other calls waiting whose stops are only seen afterwards.
