@@ -33,6 +33,8 @@ struct Member {
     may_stop: bool,
     why: String,
     stop_on_hold: bool,
+    /// In seconds.
+    gate_stays: u64,
 }
 
 impl Cluster {
@@ -103,6 +105,7 @@ fn as_json(clusters: &[Cluster]) -> String {
                 "leader": member.leader,
                 "may_stop": member.may_stop,
                 "why": member.why,
+                "gate_stays": member.gate_stays,
                 "stop_on_hold": member.stop_on_hold,
             })
         })
@@ -140,14 +143,23 @@ fn as_table(clusters: &[Cluster]) -> String {
         cells.extend([health.as_str(), may.as_str()]);
         table.add_row(cells.into_iter().map(|cell| escaped_line(&cell.replace('\n', "; "))));
     }
-    let on_hold = clusters.iter().flat_map(|cluster| &cluster.members).filter(|member| member.stop_on_hold);
-    table.lines().chain(on_hold.map(held)).map(|line| line.trim_end().to_owned() + "\n").collect()
+    let gates = clusters.iter().flat_map(|cluster| &cluster.members).filter_map(of_gate);
+    table.lines().chain(gates).map(|line| line.trim_end().to_owned() + "\n").collect()
 }
 
-fn held(Member { host, unit, .. }: &Member) -> String {
-    escaped_line(&format!(
-        "{host}: a stop of {unit} is on hold at its gate; `quorate run restart --limit {host}` gives it its turn"
-    ))
+/// Returns a line about the member's gate, if something waits there or is still to come.
+fn of_gate(member: &Member) -> Option<String> {
+    let Member { host, unit, .. } = member;
+    let text = match member.gate_stays.div_ceil(60) {
+        _ if member.stop_on_hold => format!(
+            "a stop of {unit} is on hold at its gate; once the cluster is healthy, `quorate run restart --limit {host}` ends the wait with a restart"
+        ),
+        0 => return None,
+        minutes => format!(
+            "the gate of {unit} stays for {minutes} min, for what a run has left; until then, a stop by hand waits for its turn"
+        ),
+    };
+    Some(escaped_line(&format!("{host}: {text}")))
 }
 
 #[cfg(test)]

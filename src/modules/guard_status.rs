@@ -17,7 +17,7 @@ const WIDTH: usize = 50;
 pub const ROW: Row = Row {
     returns: &[(
         "clusters",
-        "each with `name`, `problem`, and `members`: `host`, `unit`, `healthy`, `leader`, `may_stop`, `why` not or why, and `stop_on_hold`",
+        "each with `name`, `problem`, and `members`: `host`, `unit`, `healthy`, `leader`, `may_stop`, `why` not or why, `stop_on_hold`, and the seconds that its `gate_stays`",
     )],
     check: CheckMode::Runs,
     place: RunsOn::Control,
@@ -58,12 +58,19 @@ struct Searched {
     found: Found,
     /// The units whose stops wait at a gate.
     on_hold: Vec<String>,
+    /// For how many seconds its gates stay without a run.
+    stays: u64,
 }
 
 async fn search(fleet: &dyn Fleet, host: &str) -> Option<Searched> {
     let probe = fleet.probe(host).await.ok()?;
     let found = Found::on(fleet, host, &probe).await.ok().filter(Found::has_members)?;
-    Some(Searched { host: host.to_owned(), found, on_hold: probe.stops_on_hold().await.unwrap_or_default() })
+    Some(Searched {
+        host: host.to_owned(),
+        found,
+        on_hold: probe.stops_on_hold().await.unwrap_or_default(),
+        stays: probe.gates_stay().await.unwrap_or_default(),
+    })
 }
 
 /// Returns the members that no guard can ask, if there are any.
@@ -101,6 +108,7 @@ fn member(of: &Member, all: &[Searched]) -> Value {
         "leader": of.leads,
         "may_stop": of.may_stop.is_ok(),
         "why": why,
+        "gate_stays": all.iter().find(|one| one.host == of.host).map_or(0, |one| one.stays),
         "stop_on_hold": on_hold.any(|held| of.unit.split(", ").any(|unit| unit == held)),
     })
 }

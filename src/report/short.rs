@@ -216,7 +216,9 @@ fn next(state: &State, goes_on: bool) -> String {
         Some(0) if state.check => "run it without --check to apply the changes".to_owned(),
         Some(0) if !state.to_come.is_empty() => {
             let hosts = named(&state.to_come.iter().map(|stop| stop.host.as_str()).collect());
-            format!("a stop may still come on {hosts}; `quorate report {run}` says which")
+            let first = state.to_come.iter().filter_map(|stop| stop.due).min();
+            let from = first.map(|due| format!(" from {}", due.strftime("%F %R UTC"))).unwrap_or_default();
+            format!("a stop may still come on {hosts}{from}; `quorate report {run}` says which")
         }
         Some(0) if state.left_handlers.is_empty() => "nothing is left to do".to_owned(),
         Some(_) => format!("see why with `quorate report {run}`, then {again}"),

@@ -33,6 +33,11 @@ fn restarts_by_timers_jobs_and_processes_are_part_of_their_task() {
 #[ignore = "scripts/test --all"]
 fn a_later_shutdown_keeps_its_time_and_takes_turns_without_a_run() {
     let cluster = Cluster::new();
+    cluster.play(&["command: shutdown -r +300"]).run().ended(0);
+    cluster.last_report().says(&["down: no member was stopped", "a stop may still come"]);
+    cluster.command(&["status"]).run().ended(0).says(&["etcd1: the gate of etcd.service stays for 3"]);
+    cluster.all("shutdown -c");
+    cluster.wait_for(0, LEFT);
     let ran = cluster.restarts(0, || cluster.play(&["shell: date; shutdown -r +300"]).run());
     ran.ended(0)
         .says(&["still to come on etcd1: a scheduled reboot, at ", "a gate keeps members from stopping together"]);

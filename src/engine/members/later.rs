@@ -94,8 +94,10 @@ impl Asker<'_> {
             // The recap says if there is no gate.
             let _ = self.put_gates(&on, root).await;
         }
+        let for_shutdown =
+            members.ledger(host, |ledger| ledger.has_shutdown() && ledger.to_come(host, true).len() == 1);
         for (_, gate) in members.gates_on(host) {
-            gate.remote.stay(time.unwrap_or_default().unsigned_abs()).await?;
+            gate.remote.stay(time.unwrap_or_default().unsigned_abs(), for_shutdown).await?;
         }
         Ok(())
     }

@@ -16,6 +16,10 @@ const OTHERS: Duration = Duration::from_millis(200);
 /// The interval between two checks whether another run has ended.
 const ANOTHER_RUN: Duration = Duration::from_secs(2);
 
+/// The next step after the guard has refused a stop at a gate. A second run of the playbook would start its script twice.
+const ON_HOLD: &str =
+    "restore the cluster to health; `quorate status` then shows the stops on hold, and how to give them their turns";
+
 /// A place in the queue, given up when it is dropped.
 struct Ticket<'m> {
     members: &'m Members,
@@ -231,7 +235,7 @@ impl Asker<'_> {
             Some(_) => Err(Halt {
                 fault: meant(fault),
                 reason: format!("no member may be stopped now: {}", verdict.reason),
-                next: after_a_no(fault).to_owned(),
+                next: if begun { ON_HOLD } else { after_a_no(fault) }.to_owned(),
             }),
             None => {
                 let reason = format!("the guard named `{host}`, which is not waiting");

@@ -9,7 +9,7 @@ use crate::remote::{AtGate, GateOrder};
 use super::asker::Asker;
 use super::gates::PAUSE;
 use super::queue::Needed;
-use super::{Listed, State};
+use super::{Listed, NOT_RUN, State};
 
 /// Marks the failure for a stop that was cancelled, so that the command which asked for it goes on.
 pub(super) const CANCELLED: &str = "stop_cancelled";
@@ -132,6 +132,15 @@ impl Asker<'_> {
     /// Keeps refused stops waiting. If they failed instead, their script would go on as if the member were down.
     async fn hold(&self, on: &OnHost, mut failure: Failure) -> Failure {
         let (engine, host) = (self.engine(), &on.host);
+        if failure.result.contains_key(NOT_RUN) {
+            // The task has run up to this stop.
+            let fault = engine.members.goes_on().err().map_or(failure.fault, |halt| halt.fault);
+            failure = Failure::new(
+                fault,
+                format!("{host}: the task has started, but its stop of {} got no turn", on.units.join(", ")),
+            );
+        }
+        engine.progress(|progress| progress.changed = true);
         for unit in &on.units {
             let one = OnHost { host: host.clone(), units: vec![unit.clone()] };
             let Some(answer) = engine.order_gates(&one, GateOrder::Hold).await.ok().and_then(|mut all| all.pop())
@@ -148,7 +157,7 @@ impl Asker<'_> {
                 }
                 Some(AtGate::Stop | AtGate::HostDown) => format!(
                     "{host}: a command tried to stop {unit}; the stop is on hold and the member keeps serving. Once the cluster is healthy, \
-                     release it: `touch '/run/quorate/gates/{unit}/granted'` on {host}"
+                     `quorate run restart --limit {host}` gives it its turn"
                 ),
                 _ => format!("{host}: the stop of {unit} was no longer waiting when quorate refused it"),
             });

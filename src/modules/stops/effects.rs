@@ -62,7 +62,7 @@ const QUIET: [&str; 12] = [
 /// Programs that run their input.
 const READERS: [&str; 4] = ["at", "batch", "bash", "sh"];
 /// Tools of clusters, with the arguments by which they end a member without systemd; with any, if none is listed.
-const TOOLS: [(&str, &[&str]); 20] = [
+const TOOLS: [(&str, &[&str]); 19] = [
     ("consul", &["leave"]),
     ("k3s-killall.sh", &[]),
     ("k3s-uninstall.sh", &[]),
@@ -77,13 +77,14 @@ const TOOLS: [(&str, &[&str]); 20] = [
     ("pg_ctlcluster", &["stop", "restart"]),
     ("rabbitmq-upgrade", &["drain"]),
     ("rabbitmqctl", &["stop", "stop_app", "shutdown"]),
-    ("redis-cli", &["shutdown", "SHUTDOWN"]),
     ("rke2-killall.sh", &[]),
     ("rke2-uninstall.sh", &[]),
     ("zkServer.sh", &["stop", "restart"]),
     ("zookeeper-server-stop", &[]),
     ("zookeeper-server-stop.sh", &[]),
 ];
+/// Clients whose servers end at the statement `SHUTDOWN`, which may be an argument or their input.
+const CLIENTS: [&str; 7] = ["clickhouse-client", "mariadb", "mongo", "mongosh", "mysql", "redis-cli", "valkey-cli"];
 /// Programs that manage other programs, and their arguments that end one.
 const MANAGERS: [&str; 10] = [
     "crictl",
@@ -294,6 +295,12 @@ impl Effects {
             ("mv" | "rm" | "tee" | "unlink", files) => self.write(files),
             ("sed" | "yq", files) if has_letter('i') || has(&["--in-place", "--inplace"]) => self.write(files),
             ("cp" | "install" | "ln" | "rsync", [.., last]) => self.write(&[last]),
+            _ if CLIENTS.contains(&name) => {
+                let mut words = self.text.split(|c: char| !c.is_alphanumeric() && c != '_');
+                self.forces |= words.any(|word| word.eq_ignore_ascii_case("shutdown") || word == "shutdownServer");
+                // It may also be the name of a user.
+                return false;
+            }
             _ if MANAGERS.contains(&name) => self.kills |= has(&ENDS),
             _ => match TOOLS.iter().find(|(tool, _)| *tool == name) {
                 Some((_, words)) => self.forces |= words.is_empty() || has(words),
@@ -358,6 +365,8 @@ mod tests {
             "LANG=C timeout 60 mysqladmin -u root shutdown",
             "import os\nos.system('pkill etcd')",
             "kubeadm upgrade node",
+            "echo 'SHUTDOWN;' | mysql",
+            "sudo -u mysql mysqladmin shutdown",
         ] {
             assert!(Effects::of(text).ends(&["etcd"]), "{text}");
         }
@@ -373,6 +382,7 @@ mod tests {
             "sudo grep kill /var/log/syslog",
             "command -v reboot",
             "shutdown -c",
+            "mysql -e 'SET GLOBAL innodb_fast_shutdown=0'",
             "docker ps; kubeadm upgrade plan; systemctl status etcd",
         ] {
             assert!(!Effects::of(text).may_stop(), "{text}");

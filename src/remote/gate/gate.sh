@@ -160,7 +160,7 @@ hold)
     look closely
     ;;
 refuse) waits || printf '' >"$home/refuses" ;;
-stay) echo $((now + $4)) >"$home/stays/$run" ;;
+stay) echo $((now + $4)) $5 >"$home/stays/$run" ;;
 leave) lock; leave "$run" $4 ;;
 stop) patience=endless && wait_for_permission ;;
 keep) patience=endless && keep ;;

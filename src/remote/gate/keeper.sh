@@ -87,6 +87,20 @@ attend() {
     ! is_leased
 }
 
+# Shortens the stay for a shutdown that was cancelled. It may be ordered again for another time, or be about to start.
+follow_shutdown() {
+    for one in "$home"/stays/*; do
+        { read -r _ reason <"$one"; } 2>/dev/null && [ -n "$reason" ] || continue
+        if [ -e /run/systemd/shutdown/scheduled ]; then
+            [ "$reason" = cancelled ] || continue
+            due=$(sed -n 's/^USEC=//p' /run/systemd/shutdown/scheduled)
+            echo $((now + ${due:-0} / 1000000 - $(date +%s) + reboot)) shutdown >"$one"
+        elif [ "$reason" = shutdown ]; then
+            echo $((now + 45)) cancelled >"$one"
+        fi
+    done
+}
+
 keep() {
     while sleep 1; do
         tick
@@ -94,6 +108,7 @@ keep() {
         for folder in "$gates"/*; do
             choose "${folder##*/}"
             [ -e "$home/rule" ] || continue
+            follow_shutdown
             if waits; then
                 ! attend || undecided="$undecided $unit"
             elif is_needed || misses_a_peer; then

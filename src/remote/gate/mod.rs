@@ -15,6 +15,9 @@ const WAITING: &str = concat!(
     r#"for folder in "$gates"/*; do choose "${folder##*/}"; ! waits || is_open || printf '%s\n' "$unit"; done"#
 );
 
+/// Prints the seconds since the boot, and then until when gates outlive their runs.
+const STAYS: &str = "cut -d. -f1 /proc/uptime; cut -d' ' -f1 /run/quorate/gates/*/stays/* 2>/dev/null; true";
+
 /// How a gate decides while no run does. The members take turns by the clock, and a stop passes only while the member's peers are connected to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -182,9 +185,9 @@ impl Gate {
         self.send(order.word(), &[], None).await
     }
 
-    /// Keeps the gate for this long from now, also if the run ends earlier.
-    pub(crate) async fn stay(&self, time: Duration) -> Result<GateAnswer, RemoteError> {
-        self.send("stay", &[&time.as_secs().to_string()], None).await
+    /// Keeps the gate for this long from now, also if the run ends earlier. If that is only `for_shutdown`, the gate goes when the shutdown is cancelled.
+    pub(crate) async fn stay(&self, time: Duration, for_shutdown: bool) -> Result<GateAnswer, RemoteError> {
+        self.send("stay", &[&time.as_secs().to_string(), if for_shutdown { "shutdown" } else { "" }], None).await
     }
 
     /// Leaves the gate, also for the run that this one has resumed.
@@ -208,6 +211,15 @@ impl Gate {
 }
 
 impl Probe {
+    /// Returns for how many seconds the host's gates stay without a run.
+    pub(crate) async fn gates_stay(&self) -> Result<u64, RemoteError> {
+        let said = self.ask("look for gates that stay", STAYS, &[], 64 * 1024).await?;
+        let said = String::from_utf8_lossy(&said);
+        let mut times = said.lines().filter_map(|line| line.parse::<u64>().ok());
+        let now = times.next().unwrap_or_default();
+        Ok(times.max().unwrap_or_default().saturating_sub(now))
+    }
+
     /// Returns the units whose stops wait at a gate.
     pub(crate) async fn stops_on_hold(&self) -> Result<Vec<String>, RemoteError> {
         let said = self.ask("look for stops on hold", WAITING, &[], 64 * 1024).await?;

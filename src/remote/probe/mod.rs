@@ -192,6 +192,20 @@ impl Probe {
         Ok(Some(said))
     }
 
+    /// Asks a question, and asks again while it fails because systemd replaces itself, as it does when it or the C library is upgraded.
+    async fn outwait_systemd<'j>(&self, job: impl Fn() -> Job<'j>) -> Result<Ran, RemoteError> {
+        const AWAY: [&str; 4] =
+            ["from message bus", "bus: Connection re", "properties: Connection", "properties: Transport endpoint"];
+        let mut attempts = 0..10;
+        loop {
+            let ran = self.host.perform(job()).await?;
+            if ran.success() || !AWAY.iter().any(|words| ran.words().contains(words)) || attempts.next().is_none() {
+                return Ok(ran);
+            }
+            tokio::time::sleep(Duration::from_millis(500)).await;
+        }
+    }
+
     /// Runs a fixed text that must succeed, and returns all of its output.
     pub(super) async fn ask(
         &self,
@@ -200,7 +214,7 @@ impl Probe {
         args: &[&str],
         cap: usize,
     ) -> Result<Vec<u8>, RemoteError> {
-        let ran = self.host.perform(Job::script(act, text, args).cap(cap)).await?;
+        let ran = self.outwait_systemd(|| Job::script(act, text, args).cap(cap)).await?;
         if !ran.success() {
             return Err(self.host.failed(act, ran.words()));
         }

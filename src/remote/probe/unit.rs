@@ -14,10 +14,6 @@ ActiveEnterTimestampMonotonic,Type,User,Group,Environment,EnvironmentFiles,Envir
 RestartUSec,TimeoutStartUSec,TimeoutStopUSec,CanReload,CanStart,CanStop,RefuseManualStart,RefuseManualStop,ControlGroup,Job,Description,\
 ConsistsOf";
 
-/// What systemctl says while systemd replaces itself, as it does when it or the C library is upgraded.
-const REEXECUTES: [&str; 5] =
-    ["Connection reset", "Connection refused", "Connection terminated", "not connected", "disconnected"];
-
 /// systemd's data about a unit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UnitState {
@@ -53,15 +49,9 @@ impl Probe {
     pub async fn unit(&self, name: &str) -> Result<UnitState, RemoteError> {
         let act = format!("systemctl show {name}");
         check_unit_name(&self.host, &act, name)?;
-        let ask = || self.host.perform(Job::new(&act, vec!["systemctl", "--no-pager", PROPERTIES, "show", "--", name]));
-        let mut ran = ask().await?;
-        for _ in 0..5 {
-            if ran.success() || !REEXECUTES.iter().any(|words| ran.words().contains(words)) {
-                break;
-            }
-            tokio::time::sleep(Duration::from_secs(1)).await;
-            ran = ask().await?;
-        }
+        let ran = self
+            .outwait_systemd(|| Job::new(&act, vec!["systemctl", "--no-pager", PROPERTIES, "show", "--", name]))
+            .await?;
         if !ran.success() {
             return Err(self.host.failed(&act, ran.words()));
         }

@@ -21,6 +21,8 @@ use super::{CallFleet, Watched};
 pub(super) enum Why {
     /// It takes the host down.
     Host,
+    /// It schedules a shutdown. Only a plan asks about that before the call.
+    Later,
     /// It stops members.
     Stop,
     /// It may stop members, and no gate would hold that.
@@ -243,8 +245,11 @@ impl CallFleet<'_> {
         reading: &Reading,
     ) -> Option<(OnHost, Why)> {
         let (engine, effects) = (self.ready.engine, &reading.effects);
-        if *stops == Stops::Host || effects.shuts_down || (effects.schedules && engine.permit.is_none()) {
+        if effects.shuts_down {
             return Some((all, Why::Host));
+        }
+        if effects.schedules && engine.permit.is_none() {
+            return Some((all, Why::Later));
         }
         let ignores_gates =
             ["service", "invoke-rc.d"].iter().any(|program| effects.runs(program)) || effects.mentions("/etc/init.d/");
@@ -320,7 +325,9 @@ impl CallFleet<'_> {
     async fn plan(&self, asker: &Asker<'_>, (up, down): (&OnHost, &OnHost), why: Why) -> Result<(), Failure> {
         let (what, how) = (up.units.join(", "), "one cluster member at a time, with the guard's permission");
         let act = match why {
-            _ if up.units.is_empty() && (down.units.is_empty() || why == Why::Ungated) => return Ok(()),
+            _ if up.units.is_empty() && (down.units.is_empty() || matches!(why, Why::Ungated | Why::Later)) => {
+                return Ok(());
+            }
             _ if up.units.is_empty() => {
                 format!(
                     "restart {}, a cluster member that is down: before the others, without asking the guard",
@@ -328,6 +335,9 @@ impl CallFleet<'_> {
                 )
             }
             Why::Host => format!("take the host down, and with it {what}: {how}"),
+            Why::Later => format!(
+                "schedule a shutdown, which stops {what}: within ten minutes, {how}; later, at a gate that outlives the run"
+            ),
             Why::Stop => format!("stop or restart {what}: {how}"),
             Why::Ungated => format!("run what may stop the member of {what} past its gate: {how}"),
         };
