@@ -227,7 +227,7 @@ impl Cluster {
                 let shutdown = member.scheduled.map(|due| format!("shutdown:reboot:{} {due} 0", member.boots));
                 let left = member.left.as_ref().map(|command| format!("process:9:sh - sh\nsh -c {command}"));
                 let sections = [Some(format!("host {boot} 0 {system}")), shutdown, left].into_iter().flatten();
-                sections.map(|section| format!("\n{}{section}\n", args[0])).collect()
+                sections.map(|section| format!("\n{}{section}\n", args.first().unwrap())).collect()
             }),
             "cancel the scheduled shutdown" => {
                 self.of(host, |member| member.scheduled.take().map(|_| String::new())).unwrap()
@@ -254,7 +254,7 @@ impl Cluster {
     fn at_gate(&self, host: &str, args: &[&str]) -> &'static str {
         let set = |gate| self.of(host, |member| member.gate = gate);
         let (gate, waits) = self.of(host, |member| (member.gate, member.waiting > 0));
-        match args[0] {
+        match *args.first().unwrap() {
             "put" => {
                 self.world().gates += 1;
                 set(gate.or(Some(Gate::Shut)));
@@ -273,7 +273,7 @@ impl Cluster {
                 return "";
             }
             "shut" => set(Some(Gate::Shut)),
-            "stay" => self.of(host, |member| member.stays = args[3].parse().unwrap()),
+            "stay" => self.of(host, |member| member.stays = args.get(3).unwrap().parse().unwrap()),
             "leave" if !waits && self.of(host, |member| member.stays == 0) => set(None),
             _ => {}
         }

@@ -130,7 +130,7 @@ impl Hosts {
                 String::new()
             }
             "see whether the member is drained" if self.world().drained.contains(host) => "drained\n".to_owned(),
-            "ask what is still to come" => format!("\n{}host 1 1 running\n", words[4]),
+            "ask what is still to come" => format!("\n{}host 1 1 running\n", words.get(4).unwrap()),
             command if command.contains("the gate before stops") => "free\n".to_owned(),
             "look for members of a cluster" => "user 0\nup db.service\n".to_owned(),
             command if command.contains("about to go down") => format!("{}\n{}", self.future(host), self.shown(host)),

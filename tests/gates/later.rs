@@ -77,6 +77,8 @@ fn a_job_of_cron_is_reported_and_a_shutdown_without_the_guard_is_left_alone() {
     };
     cluster.play(&[&job("sync")]).run().ended(0);
     cluster.play(&[&job("/sbin/reboot")]).run().ended(15).says(&["a job in /etc/cron.d/night"]);
+    cluster.play(&[&job("sync").replace("name: night", "name: other")]).run().ended(0);
+    cluster.play(&["copy: {dest: /etc/cron.daily/r, content: systemctl restart etcd}"]).run().ended(15);
     let net = [
         "command: date",
         "{command: shutdown -r +9, vars: {quorate_guard: none}}",

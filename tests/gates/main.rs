@@ -1,6 +1,6 @@
 //! Ordinary ways to take all members down together, on real hosts: each takes turns, or is refused.
 //! The tests need root and what `scripts/setup` installs; without them every test here fails.
-#![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test stops at the first surprise")]
+#![expect(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 mod containers;
 mod holding;

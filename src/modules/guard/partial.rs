@@ -14,7 +14,7 @@ pub(in crate::modules) fn is_accepted(fleet: &dyn Fleet, host: &str) -> bool {
 /// Returns the reason to refuse a stop. `missing` says which members the inventory lacks, and `why` why that matters.
 pub(in crate::modules) fn refusal(missing: &str, why: &str) -> String {
     format!(
-        "the inventory lacks members of the cluster ({missing}), and {why}; add them, and choose hosts with `--limit`; or set \
+        "the inventory lacks members of the cluster ({missing}), and {why}; add the missing members, and choose hosts with `--limit`; or set \
          `{VARIABLE}: true` if they are healthy and no other run works on them"
     )
 }

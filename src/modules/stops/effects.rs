@@ -116,6 +116,9 @@ pub(crate) struct Effects {
     pub(crate) forces: bool,
     /// Ends some process past any gate.
     pub(crate) kills: bool,
+    /// The names that it gives to `pkill` and `killall`, and whether it ends processes that it finds in other ways.
+    victims: Vec<String>,
+    has_other_victims: bool,
     /// The processes that it ends by their numbers.
     pub(crate) killed: Vec<u32>,
     /// Units that are stopped or restarted.
@@ -128,7 +131,7 @@ pub(crate) struct Effects {
     pub(crate) written: Vec<String>,
     /// All programs, as the text names them.
     pub(crate) programs: BTreeSet<String>,
-    /// Folders that the text enters, or keeps in variables.
+    /// Folders that the text enters, and paths that it keeps in variables.
     folders: BTreeSet<String>,
     /// All that was read.
     text: String,
@@ -210,7 +213,10 @@ impl Effects {
 
     /// Whether the text ends a member with one of these names past its gate.
     pub(crate) fn ends(&self, names: &[&str]) -> bool {
-        self.forces || (self.kills && names.iter().any(|name| self.mentions(name)))
+        let is_named = |name: &&str| {
+            self.victims.iter().any(|victim| victim.contains(name)) || (self.has_other_victims && self.mentions(name))
+        };
+        self.forces || names.iter().any(is_named)
     }
 
     fn read(&mut self, text: &str, depth: usize) {
@@ -273,17 +279,23 @@ impl Effects {
             ("shutdown", _) => self.schedules = true,
             ("kill" | "pkill" | "killall" | "killall5" | "skill", targets) if !has(&["-0", "-l"]) => {
                 self.kills = true;
+                self.has_other_victims |= name == "kill" || targets.iter().any(|target| target.contains('$'));
+                self.victims.extend(rest.iter().map(|word| (*word).to_owned()));
                 self.killed.extend(targets.iter().filter_map(|target| target.parse::<u32>().ok()));
             }
             ("cd" | "pushd", [folder, ..]) => self.folders.extend([(*folder).to_owned()]),
-            ("fuser", _) => self.kills |= has_letter('k') || has(&["--kill"]),
+            ("for", [_, "in", items @ ..]) => {
+                self.folders.extend(items.iter().filter(|item| item.contains('/')).map(|item| (*item).to_owned()));
+            }
+            ("run-parts", [.., folder]) => self.programs.extend([format!("{folder}/*")]),
+            ("fuser", _) => self.kill_if(has_letter('k') || has(&["--kill"])),
             ("systemctl", _) if rest.iter().any(|word| word.starts_with("--when")) => self.schedules = true,
             ("systemctl", [verb, ..]) if HOST_BY_SYSTEMCTL.contains(verb) => self.host(verb, is_forced),
             ("systemctl", ["suspend" | "hibernate" | "hybrid-sleep", ..]) => self.forces = true,
             ("systemctl" | "deb-systemd-invoke", [verb, units @ ..]) => {
                 let is_unordered =
                     |word: &&str| word.ends_with("ignore-dependencies") || word.ends_with("ignore-requirements");
-                self.kills |= matches!(*verb, "kill" | "freeze") || rest.iter().any(is_unordered);
+                self.kill_if(matches!(*verb, "kill" | "freeze") || rest.iter().any(is_unordered));
                 match *verb {
                     "enable" if has(&["--now"]) => self.units("start", units),
                     "disable" | "mask" if has(&["--now"]) => self.units("stop", units),
@@ -301,13 +313,18 @@ impl Effects {
                 // It may also be the name of a user.
                 return false;
             }
-            _ if MANAGERS.contains(&name) => self.kills |= has(&ENDS),
+            _ if MANAGERS.contains(&name) => self.kill_if(has(&ENDS)),
             _ => match TOOLS.iter().find(|(tool, _)| *tool == name) {
                 Some((_, words)) => self.forces |= words.is_empty() || has(words),
                 None => return false,
             },
         }
         true
+    }
+
+    fn kill_if(&mut self, kills: bool) {
+        self.kills |= kills;
+        self.has_other_victims |= kills;
     }
 
     fn host(&mut self, how: &str, is_forced: bool) {
@@ -407,9 +424,13 @@ mod tests {
 
     #[test]
     fn scripts_are_looked_for_in_the_folders_that_a_text_names() {
-        for text in
-            ["cd /opt/m && sh a.sh", "D=/opt/m; \"$D/a.sh\"", "S=/opt/m/a.sh; $S", "/opt/m/b; $(dirname $0)/a.sh"]
-        {
+        for text in [
+            "cd /opt/m && sh a.sh",
+            "D=/opt/m; \"$D/a.sh\"",
+            "S=/opt/m/a.sh; $S",
+            "for f in /opt/m/a.sh; do $f; done",
+            "/opt/m/b; $(dirname $0)/a.sh",
+        ] {
             assert!(Effects::of(text).paths().contains("/opt/m/a.sh"), "{text}");
         }
     }
@@ -418,6 +439,12 @@ mod tests {
     fn a_unit_in_a_variable_may_be_any_unit_that_is_reloaded() {
         assert!(Effects::of("for s in a b; do systemctl reload $s; done").reloads("etcd.service"));
         assert!(!Effects::of("systemctl daemon-reload; service nginx reload").reloads("etcd.service"));
+    }
+
+    #[test]
+    fn a_kill_of_another_program_does_not_name_the_member() {
+        let effects = Effects::of("gzip /var/log/etcd.log; pkill -HUP rsyslogd");
+        assert!(effects.kills && !effects.ends(&["etcd"]));
     }
 
     #[test]

@@ -50,7 +50,15 @@ impl CallFleet<'_> {
 
     /// Returns a path that a module with these arguments may change, and whose change may stop a member.
     pub(in crate::engine) async fn member_file(&self, args: &Map<String, Value>) -> Result<Option<String>, Failure> {
-        let (Some(path), Some(asker)) = (written_by(self.ready.row.name, args), self.asker()) else { return Ok(None) };
+        let (path, Some(asker)) = (written_by(self.ready.row.name, args), self.asker()) else { return Ok(None) };
+        // Afterwards, the old lines of a crontab could not be told from the new ones.
+        if path.as_deref().unwrap_or(self.ready.row.name).contains("cron")
+            && self.has_members().await.unwrap_or(false)
+            && let Ok(root) = asker.root(self.on).await?
+        {
+            asker.start_ledger(self.on, &root, std::time::Duration::ZERO).await?;
+        }
+        let Some(path) = path else { return Ok(None) };
         if touches(&path, &MANIFESTS) || touches(&path, &asker.guard.files(&asker.fleet, self.on)) {
             return Ok(Some(path));
         }

@@ -59,6 +59,8 @@ pub(super) async fn take(
             Err(error) if !error.strange() && answered.elapsed() < ELECTION => {}
             Err(_) if partial::is_accepted(wish.fleet, client.host()) => break,
             Err(error) => {
+                let error = error.to_string();
+                let error = error.lines().next().unwrap_or_default();
                 let why =
                     format!("the key {KEY}, which keeps other runs from stopping them, cannot be written: {error}");
                 return Ok(Some(partial::refusal(&missing.join(", "), &why)));
