@@ -63,7 +63,7 @@ pub(crate) struct GateAnswer {
     pub(crate) boot: String,
     /// What is waiting; `None` if the order does not look.
     pub(crate) at: Option<AtGate>,
-    /// A stop has permission, and has not begun.
+    /// A stop has permission, and has not started.
     pub(crate) passing: bool,
     /// A run has refused the waiting stop, and no command has asked for it since.
     pub(crate) held: bool,

@@ -199,7 +199,7 @@ impl CallFleet<'_> {
     async fn open_gates(&self, asker: &Asker<'_>) -> Result<(), Failure> {
         let engine = self.ready.engine;
         engine.members.state().unguarded.insert(self.on.to_owned());
-        // A query that fails is no reason to fail here.
+        // A failed query does not fail the task.
         let (Ok(found), Some(permit)) = (asker.found(self.on).await, &engine.permit) else { return Ok(()) };
         for unit in self.outside_of_turn(&found).units {
             let Ok(Ok(root)) = asker.root(self.on).await else { break };
