@@ -8,6 +8,7 @@ use std::thread;
 
 use crate::act::{ROOT, at, write};
 use crate::lab::{HEALTHY, Lab, LabError};
+use crate::rootfs::Os;
 use crate::site::{Host, Site, labs};
 use crate::spec::{Spec, Sudo, User};
 use crate::systems::{self, System};
@@ -39,6 +40,20 @@ impl LabBuilder {
     #[must_use]
     pub fn system(mut self, system: System) -> Self {
         self.spec.system = system;
+        self
+    }
+
+    /// Sets the hosts' operating system.
+    #[must_use]
+    pub fn os(mut self, os: Os) -> Self {
+        self.spec.os = os;
+        self
+    }
+
+    /// Sets whether the system is only installed, and no cluster is formed.
+    #[must_use]
+    pub fn bare(mut self, bare: bool) -> Self {
+        self.spec.bare = bare;
         self
     }
 
@@ -183,7 +198,7 @@ fn claim(site: &Site) -> Result<(), LabError> {
 fn make(lab: &Lab) -> Result<(), LabError> {
     let site = &lab.site;
     let service = site.spec().system.service();
-    systems::layers(site.spec().system)?;
+    systems::layers(site.spec().system, site.spec().os)?;
     let mut programs = PathBuf::new();
     if service.is_none() {
         programs = binaries::folder(&site.spec().etcd)?;
@@ -209,6 +224,9 @@ fn make(lab: &Lab) -> Result<(), LabError> {
     login::write_ssh_config(site)?;
     inventory::write_all(site)?;
     each(&site.hosts(), |host| Ok(container::wait_booted(site, &host.name)?))?;
+    if site.spec().bare {
+        return Ok(());
+    }
     if let Some(service) = service {
         service.form(lab)?;
         return lab.wait_healthy(systems::FIRST_START);

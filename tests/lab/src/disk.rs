@@ -74,7 +74,7 @@ pub(crate) fn mount(site: &Site, host: &Host) -> Result<(), ActError> {
     fs::create_dir_all(&root).map_err(at("make folder", &root))?;
     let options = format!(
         "lowerdir={},upperdir={},workdir={}",
-        systems::layers(site.spec().system)?,
+        systems::layers(site.spec().system, site.spec().os)?,
         upper.display(),
         work.display()
     );

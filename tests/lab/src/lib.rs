@@ -53,7 +53,7 @@ pub use fault::{Ends, Fault, Loss};
 pub use lab::{HEALTHY, Lab, LabError};
 pub use member::{DATA_DIR, PROGRAM_DIR, UNIT};
 pub use prepare::prepare;
-pub use rootfs::base as base_system;
+pub use rootfs::{Os, base as base_system};
 pub use site::{BASTION, BASTION2, Host, Site, labs};
 pub use spec::{Spec, Sudo, User};
 pub use status::MemberStatus;

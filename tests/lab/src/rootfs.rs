@@ -4,12 +4,24 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use clap::ValueEnum;
+use serde::{Deserialize, Serialize};
+
 use crate::act::{ActError, at, feed, run};
 use crate::cache;
 
-/// Debian 12, with the systemd 252 and OpenSSH 9.2 that its users have. Python is not included: a host may only be
-/// expected to have sshd and a POSIX shell.
-const SUITE: &str = "bookworm";
+/// The hosts' operating system.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub enum Os {
+    /// Debian 12, with systemd 252 and OpenSSH 9.2.
+    #[default]
+    Bookworm,
+    /// Debian 13, with systemd 257 and OpenSSH 10.0.
+    Trixie,
+}
+
+/// Python is not included: a host may only be expected to have sshd and a POSIX shell.
 const PACKAGES: &str = "systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,procps,ca-certificates";
 
 /// Increase this number when the steps below change, so that an old file system is not used.
@@ -40,13 +52,22 @@ const NEEDLESS: [&str; 8] = [
 /// # Errors
 /// debootstrap fails, or the cache cannot be written.
 pub fn base() -> Result<PathBuf, ActError> {
-    cache::folder(&format!("debian-{SUITE}-{EDITION}"), make)
+    of(Os::default())
 }
 
-fn make(root: &Path) -> Result<(), ActError> {
+/// Returns the folder with the file system of this operating system.
+pub(crate) fn of(os: Os) -> Result<PathBuf, ActError> {
+    let suite = match os {
+        Os::Bookworm => "bookworm",
+        Os::Trixie => "trixie",
+    };
+    cache::folder(&format!("debian-{suite}-{EDITION}"), |root| make(suite, root))
+}
+
+fn make(suite: &str, root: &Path) -> Result<(), ActError> {
     let place = root.to_string_lossy();
     let include = format!("--include={PACKAGES}");
-    feed("debootstrap", &["--variant=minbase", &include, SUITE, &place], "", DEBOOTSTRAP)?;
+    feed("debootstrap", &["--variant=minbase", &include, suite, &place], "", DEBOOTSTRAP)?;
     add_accounts(&place)?;
     let wants = root.join("etc/systemd/system");
     for unit in NEEDLESS {

@@ -4,6 +4,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use crate::rootfs::Os;
 use crate::systems::System;
 use crate::version;
 
@@ -73,6 +74,12 @@ pub struct Spec {
     /// The system that the members run. The options of etcd are only for etcd.
     #[serde(default)]
     pub system: System,
+    /// The hosts' operating system, which decides the release of a system that comes from its packages.
+    #[serde(default)]
+    pub os: Os,
+    /// Whether the system is only installed, so that a test can set it up in its own way.
+    #[serde(default)]
+    pub bare: bool,
     /// The number of members, each on its own host.
     pub members: u8,
     /// The version of etcd that the members start with.
@@ -100,6 +107,8 @@ impl Default for Spec {
         Self {
             name: "default".to_owned(),
             system: System::Etcd,
+            os: Os::default(),
+            bare: false,
             members: 3,
             etcd: "2.0.5".to_owned(),
             releases: Vec::new(),
@@ -117,6 +126,12 @@ impl Default for Spec {
 }
 
 impl Spec {
+    /// Returns the name of the members' unit.
+    #[must_use]
+    pub fn unit(&self) -> &'static str {
+        self.system.service().map_or(self.system.unit(), |service| service.unit_on(self.os))
+    }
+
     /// Checks the specification.
     ///
     /// # Errors
@@ -139,6 +154,9 @@ impl Spec {
                 "releases, the v2 interface, TLS and passwords are etcd's, not those of {}",
                 self.system.name()
             ));
+        }
+        if self.bare && self.system == System::Etcd {
+            return Err("only other systems than etcd can be bare".to_owned());
         }
         // 3.6 has no v2 interface, and before 3.4 it is on by default (CHANGELOG-3.4.md, CHANGELOG-3.6.md).
         if self.enable_v2 && !matches!(version::minor(&self.etcd), Some((3, 4 | 5))) {

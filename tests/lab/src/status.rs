@@ -144,7 +144,7 @@ fn unit(site: &Site, host: &str) -> BTreeMap<String, String> {
     };
     let mut argv = process::enter(pid);
     argv.extend(
-        ["systemctl", "show", site.spec().system.unit(), "--property=ActiveState,NRestarts,MainPID"].map(str::to_owned),
+        ["systemctl", "show", site.spec().unit(), "--property=ActiveState,NRestarts,MainPID"].map(str::to_owned),
     );
     let text = run("nsenter", &argv).unwrap_or_default();
     text.lines()

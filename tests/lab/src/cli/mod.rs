@@ -8,7 +8,7 @@ use std::os::unix::process::CommandExt as _;
 use std::process::{Command, ExitCode};
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
-use quorate_lab::{Fault, Lab, LabError, Sudo, System, User, binaries};
+use quorate_lab::{Fault, Lab, LabError, Os, Sudo, System, User, binaries};
 
 /// Real hosts on one machine: a bastion, etcd members behind it, and faults.
 #[derive(Debug, Parser)]
@@ -131,6 +131,12 @@ struct Up {
     /// The system that the members run: etcd, galera, patroni, rabbitmq, zookeeper or kafka
     #[arg(long, default_value = "etcd")]
     system: System,
+    /// The hosts' operating system
+    #[arg(long, default_value = "bookworm")]
+    os: Os,
+    /// Only install the system, and form no cluster
+    #[arg(long)]
+    bare: bool,
     /// Number of members
     #[arg(long, default_value_t = 3)]
     members: u8,
@@ -234,6 +240,8 @@ fn up(options: Up) -> Result<ExitCode, LabError> {
     let mut builder = Lab::builder()
         .name(&options.which.name)
         .system(options.system)
+        .os(options.os)
+        .bare(options.bare)
         .members(options.members)
         .etcd(&options.etcd)
         .enable_v2(options.enable_v2)

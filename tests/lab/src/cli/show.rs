@@ -66,7 +66,7 @@ fn variables(lab: &Lab) -> Vec<(&'static str, String)> {
     if spec.system != System::Etcd {
         pairs.retain(|(name, _)| !["RELEASES", "ETCD_VERSION"].contains(name));
         pairs.push(("SYSTEM", spec.system.name().to_owned()));
-        pairs.push(("UNIT", spec.system.unit().to_owned()));
+        pairs.push(("UNIT", spec.unit().to_owned()));
         pairs.push(("DATA_DIR", spec.system.data_dir().to_owned()));
     }
     if spec.bastions > 0 {

@@ -146,7 +146,7 @@ impl Lab {
         self.fits(fault, &host)?;
         let site = self.site();
         let name = host.name.as_str();
-        let unit = site.spec().system.unit();
+        let unit = site.spec().unit();
         match (fault, on) {
             (Fault::Link(loss, ends), _) => link::set(site, &host, *loss, ends, on)?,
             (Fault::FreezeEtcd, _) => self.unit_kill(name, if on { "STOP" } else { "CONT" })?,
@@ -225,7 +225,7 @@ impl Lab {
         let system = self.site().spec().system;
         // systemd does not know the main process of an init script, and that of others is a shell.
         let whom = if system == System::Etcd { "--kill-whom=main" } else { "--kill-whom=all" };
-        self.must(host, &["systemctl", "kill", whom, &signal, system.unit()])
+        self.must(host, &["systemctl", "kill", whom, &signal, self.site().spec().unit()])
     }
 
     fn sshd(&self, host: &str, signal: &str) -> Result<(), LabError> {

@@ -16,10 +16,11 @@ const LOGGING: &str = include_str!("kafka/log4j2.properties");
 const UNIT: &str = include_str!("kafka/kafka.service");
 
 /// The commands, with the names that they have in Kafka's own archive, and their classes.
-const COMMANDS: [(&str, &str); 17] = [
+const COMMANDS: [(&str, &str); 18] = [
     ("kafka-server-start", "kafka.Kafka"),
     ("kafka-storage", "kafka.tools.StorageTool"),
     ("kafka-configs", "kafka.admin.ConfigCommand"),
+    ("kafka-acls", "org.apache.kafka.tools.AclCommand"),
     ("kafka-topics", "org.apache.kafka.tools.TopicCommand"),
     ("kafka-metadata-quorum", "org.apache.kafka.tools.MetadataQuorumCommand"),
     ("kafka-broker-api-versions", "org.apache.kafka.tools.BrokerApiVersionsCommand"),
@@ -48,7 +49,7 @@ const SILENT_MS: i64 = 3000;
 
 impl Service for Kafka {
     fn packages(&self) -> &'static [&'static str] {
-        &["openjdk-17-jre-headless"]
+        &["default-jre-headless"]
     }
 
     fn libraries(&self) -> Option<&'static str> {

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use super::{Service, System};
 use crate::act::{ActError, ROOT, at, feed, run, run_command, write};
-use crate::{cache, rootfs};
+use crate::cache;
+use crate::rootfs::{self, Os};
 
 /// Runs a command in an overlay whose changes are kept. The cases of `tests/systems.rs` use it, too.
 const IN_LAYER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../cases/recorder/system.sh");
@@ -29,8 +30,8 @@ const INSTALLING: Duration = Duration::from_secs(1200);
 ///
 /// # Errors
 /// The packages cannot be installed, or the cache cannot be written.
-pub(crate) fn layers(system: System) -> Result<String, ActError> {
-    let base = rootfs::base()?;
+pub(crate) fn layers(system: System, os: Os) -> Result<String, ActError> {
+    let base = rootfs::of(os)?;
     let Some(service) = system.service() else {
         return Ok(base.display().to_string());
     };

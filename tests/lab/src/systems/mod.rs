@@ -19,6 +19,7 @@ use crate::builder::each;
 use crate::container;
 use crate::lab::{Lab, LabError};
 use crate::process;
+use crate::rootfs::Os;
 use crate::site::{Host, Site};
 use crate::{DATA_DIR, UNIT};
 
@@ -60,7 +61,7 @@ impl System {
         }
     }
 
-    /// Returns the name of the members' unit.
+    /// Returns the name of the members' unit on Debian 12.
     #[must_use]
     pub fn unit(self) -> &'static str {
         self.service().map_or(UNIT, Service::unit)
@@ -123,6 +124,11 @@ pub(crate) trait Service: Sync {
     /// The unit that runs a member.
     fn unit(&self) -> &'static str;
 
+    /// The same on this operating system.
+    fn unit_on(&self, _os: Os) -> &'static str {
+        self.unit()
+    }
+
     /// The port that clients use.
     fn port(&self) -> u16;
 
@@ -138,7 +144,7 @@ pub(crate) trait Service: Sync {
     /// Starts a cluster whose members are all down.
     fn revive(&self, lab: &Lab) -> Result<(), LabError> {
         each(&lab.members(), |host| {
-            on_host(lab.site(), host, &["systemctl", "start", self.unit()], "", FIRST_START)?;
+            on_host(lab.site(), host, &["systemctl", "start", lab.site().spec().unit()], "", FIRST_START)?;
             Ok(())
         })
     }
@@ -170,6 +176,9 @@ pub(crate) const FIRST_START: Duration = Duration::from_secs(300);
 /// Removes a link that starts a unit at each boot, such as `multi-user.target.wants/x.service`. `systemctl enable` inside the host makes it again.
 fn disable(root: &Path, wanted: &str) -> Result<(), ActError> {
     let link = root.join("etc/systemd/system").join(wanted);
+    if !link.is_symlink() {
+        return Ok(());
+    }
     fs::remove_file(&link).map_err(at("remove", &link))
 }
 

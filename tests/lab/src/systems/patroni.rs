@@ -7,6 +7,7 @@ use super::{Answer, FIRST_START, QUESTION, Service, on_host};
 use crate::act::{ActError, ROOT, at, write};
 use crate::builder::each;
 use crate::lab::{Lab, LabError};
+use crate::rootfs::Os;
 use crate::site::{Host, Site};
 
 pub(super) struct Patroni;
@@ -27,10 +28,11 @@ const CHANGES: [(&str, &str); 5] = [
     ("#      password: \"rewind-pass\"", "      password: \"rewind-pass\""),
 ];
 
-/// Makes the settings of the cluster `15/main` in place of the cluster that Debian's package has made, and starts the member. `$0` is the host's address.
-const FORM: &str = "pg_dropcluster --stop 15 main
-    pg_createconfig_patroni --hostip=\"$0\" --network=10.78.0.0/24 15 main
-    systemctl enable --quiet --now patroni@15-main.service";
+/// Makes the settings of the cluster `main` in place of the cluster that Debian's package has made, and starts the member. `$0` is the host's address.
+const FORM: &str = "release=$(ls /usr/lib/postgresql)
+    pg_dropcluster --stop $release main
+    pg_createconfig_patroni --hostip=\"$0\" --network=10.78.0.0/24 $release main
+    systemctl enable --quiet --now patroni@$release-main.service";
 
 /// The account and the database of the cluster's own clients. They are replicated to all members.
 const CLIENTS: &str = "CREATE USER lab PASSWORD 'lab'; CREATE DATABASE lab OWNER lab;";
@@ -51,6 +53,13 @@ impl Service for Patroni {
 
     fn unit(&self) -> &'static str {
         "patroni@15-main.service"
+    }
+
+    fn unit_on(&self, os: Os) -> &'static str {
+        match os {
+            Os::Bookworm => self.unit(),
+            Os::Trixie => "patroni@17-main.service",
+        }
     }
 
     fn port(&self) -> u16 {
