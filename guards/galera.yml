@@ -1,17 +1,28 @@
-# Galera: MariaDB or MySQL with synchronous replication.
+# Galera: MariaDB, MySQL or Percona XtraDB Cluster with synchronous replication.
 # Guide: https://mariadb.com/kb/en/upgrading-galera-cluster/ (one node at a time, the next once the last one is synced)
+#
+# galera_client  the client with its options; by default, root logs in through the socket, or with the file /root/.my.cnf
+# galera_port    the port for replication; 4567
 quorate_guards:
   galera:
-    unit: [mariadb.service, mysql.service, mysqld.service]
-    # Root logs in through the socket, or with the file /root/.my.cnf.
-    ask: $(command -v mariadb || echo mysql) -NBe "SHOW GLOBAL STATUS LIKE 'wsrep_%'"
+    # Percona's first node runs in an instance until it is restarted.
+    unit: [[mariadb.service, mysql.service, mysqld.service, mysql@bootstrap.service]]
+    prelude: |
+      sql() { {{ galera_client | default('$(command -v mariadb || echo mysql)') }} -NBe "$1"; }
+    ask: sql "SHOW GLOBAL STATUS LIKE 'wsrep_%'"
     healthy:
-      - "'wsrep_local_state_comment\tSynced' in answer.stdout_lines"
-      - "'wsrep_cluster_status\tPrimary' in answer.stdout_lines"
+      - that: answer.rc == 0
+        fail_msg: >-
+          {{ answer.stderr.splitlines() | last }}{{ '; put a login into /root/.my.cnf, or set `galera_client`' if 'denied' in answer.stderr else '' }}
+      - that: "'wsrep_cluster_status\tPrimary' in answer.stdout_lines"
+        fail_msg: it is not in a primary component (wsrep_cluster_status)
+      - that: "'wsrep_local_state_comment\tSynced' in answer.stdout_lines"
+        fail_msg: it is {{ (answer.stdout_lines | select('match', 'wsrep_local_state_comment') | first).split(none, 1) | last }}, and must be Synced
       - "'wsrep_ready\tON' in answer.stdout_lines"
+    broken: "'wsrep_local_state_comment\tInconsistent' in answer.stdout_lines"
+    size: (answer.stdout_lines | select('match', 'wsrep_cluster_size') | first).split() | last
     peer_port: "{{ galera_port | default(4567) }}"
     # MariaDB has the nodes' names from 10.4 on; others have their addresses. An arbitrator has no address for clients, and does not count.
     members: |
-      ask() { $(command -v mariadb || echo mysql) -NBe "$1"; }
-      ask "SELECT node_name FROM mysql.wsrep_cluster_members WHERE node_incoming_address != ''" 2>/dev/null | grep . ||
-        ask "SHOW GLOBAL STATUS LIKE 'wsrep_incoming_addresses'" | cut -f2 | tr , '\n'
+      sql "SELECT node_name FROM mysql.wsrep_cluster_members WHERE node_incoming_address != ''" 2>/dev/null | grep . ||
+        sql "SHOW GLOBAL STATUS LIKE 'wsrep_incoming_addresses'" | cut -f2 | tr , '\n'

@@ -20,7 +20,15 @@
       service:
         name: "{{ item.unit }}"
         state: restarted
-      loop: "{{ guarded_units }}"
+      loop: "{{ guarded_units | rejectattr('next_unit') | list }}"
+      loop_control:
+        label: "{{ item.unit }}"
+      when: guard is not defined or item.guard == guard
+
+    # Such as `mysql@bootstrap`, whose restart would found a second cluster.
+    - name: Move a member from the unit of its first start to its usual one
+      shell: systemctl stop {{ item.unit | quote }} && systemctl start {{ item.next_unit | quote }}
+      loop: "{{ guarded_units | selectattr('next_unit') | list }}"
       loop_control:
         label: "{{ item.unit }}"
       when: guard is not defined or item.guard == guard

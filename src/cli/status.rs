@@ -1,6 +1,7 @@
 //! `quorate status`: shows all guarded clusters of an inventory in one table.
 
 use comfy_table::{Table, presets};
+use indexmap::IndexSet;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -11,6 +12,9 @@ use super::exit::Exit;
 use crate::events::Fault;
 use crate::inventory::Source;
 use crate::report::{escaped, escaped_line};
+
+/// Reasons with more characters are printed below the table.
+const LONGEST: usize = 70;
 
 /// A cluster, as `guard_status` returns it.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -83,6 +87,10 @@ fn show(asked: &Asked, json: bool) -> Exit {
             );
             return Fault::Refused.into();
         }
+        let doubts = asked.answers.iter().find_map(|answer| answer.good()?.get("doubts")?.as_array());
+        for doubt in doubts.into_iter().flatten().filter_map(Value::as_str) {
+            console::say(&format!("warning: {}", escaped(doubt)));
+        }
         for cluster in &clusters {
             if let Some(problem) = &cluster.problem {
                 console::say(&format!("error: {}: {}", escaped_line(&cluster.name), escaped(problem)));
@@ -125,26 +133,32 @@ fn as_table(clusters: &[Cluster]) -> String {
         header.insert(3, "role");
     }
     table.set_header(header);
+    let mut notes = IndexSet::new();
+    let mut short = |text: &str| match text.chars().count() {
+        ..=LONGEST => text.to_owned(),
+        _ => format!("see [{}]", notes.insert_full(escaped_line(&text.replace('\n', "; "))).0 + 1),
+    };
     for (cluster, member) in clusters.iter().flat_map(|cluster| cluster.members.iter().map(move |one| (cluster, one))) {
         let health = match member.healthy {
             Some(true) => "healthy",
             Some(false) => "unhealthy",
             None => "unknown",
         };
-        let note = member.note.as_deref().map_or_else(String::new, |note| format!(": {note}"));
+        let note = member.note.as_deref().map_or_else(String::new, |note| format!(": {}", short(note)));
         let role = match member.leader {
             Some(true) => "leader",
             Some(false) => "follower",
             None => "",
         };
-        let may = format!("{}: {}", if member.may_stop { "yes" } else { "no" }, member.why);
+        let may = format!("{}: {}", if member.may_stop { "yes" } else { "no" }, short(&member.why));
         let (health, mut cells) = (format!("{health}{note}"), vec![&*cluster.name, &*member.host, &*member.unit]);
         cells.extend(has_leaders.then_some(role));
         cells.extend([health.as_str(), may.as_str()]);
         table.add_row(cells.into_iter().map(|cell| escaped_line(&cell.replace('\n', "; "))));
     }
     let gates = clusters.iter().flat_map(|cluster| &cluster.members).filter_map(of_gate);
-    table.lines().chain(gates).map(|line| line.trim_end().to_owned() + "\n").collect()
+    let notes = notes.iter().zip(1..).map(|(note, number)| format!("[{number}] {note}"));
+    table.lines().chain(notes).chain(gates).map(|line| line.trim_end().to_owned() + "\n").collect()
 }
 
 /// Returns a line about the member's gate, if something waits there or is still to come.

@@ -9,6 +9,7 @@ pub(crate) mod search;
 pub(super) mod shutdowns;
 pub(crate) mod unasked;
 pub(super) mod waits;
+pub(crate) mod whole_host;
 
 use crate::events::{Fault, Kind, Verdict};
 use crate::playbook::TaskOrder;

@@ -17,7 +17,7 @@ pub const ROW: Row = Row {
     module: Some(&GuardFacts),
     ..Row::new(
         "guard_facts",
-        "finds the host's members of guarded clusters: `guarded_units`, each with `guard` and `unit`",
+        "finds the host's members of guarded clusters: `guarded_units`, each with `guard`, `unit`, and the `next_unit` that takes over at a restart, if any",
     )
 };
 
@@ -39,8 +39,8 @@ impl Module for GuardFacts {
                     (call.say)(Kind::Warning { text })?;
                 }
                 let on = OnHost { host: call.host.to_owned(), units: found.units };
-                for (guard, _, on) in guards.by_guard(call.fleet, &on) {
-                    units.extend(on.units.iter().map(|unit| json!({ "guard": guard, "unit": unit })));
+                for (guard, member) in guards.members_in(call.fleet, &on, true).await? {
+                    units.push(json!({ "guard": guard, "unit": member.unit, "next_unit": (member.next != member.unit).then_some(&member.next) }));
                 }
             }
             let facts = json!({ "guarded_units": units });

@@ -1,8 +1,10 @@
 //! `guard_status`: asks all guarded clusters for their state.
 
 use futures_util::StreamExt as _;
+use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 
+use crate::events::Kind;
 use crate::transport::BoxFuture;
 
 use super::guard::search::Found;
@@ -15,10 +17,13 @@ const WIDTH: usize = 50;
 
 /// The table row of `guard_status`.
 pub const ROW: Row = Row {
-    returns: &[(
-        "clusters",
-        "each with `name`, `problem`, and `members`: `host`, `unit`, `healthy`, `leader`, `may_stop`, `why` not or why, `stop_on_hold`, and the seconds that its `gate_stays`",
-    )],
+    returns: &[
+        (
+            "clusters",
+            "each with `name`, `problem`, and `members`: `host`, `unit`, `healthy`, `leader`, `may_stop`, `why` not or why, `stop_on_hold`, and the seconds that its `gate_stays`",
+        ),
+        ("doubts", "what the guards could not check"),
+    ],
     check: CheckMode::Runs,
     place: RunsOn::Control,
     module: Some(&GuardStatus),
@@ -43,10 +48,20 @@ impl Module for GuardStatus {
             let all: Vec<Searched> = all.into_iter().flatten().collect();
             let known = all.iter().map(|one| OnHost { host: one.host.clone(), units: one.found.asked() });
             let known: Vec<OnHost> = known.filter(|on| !on.units.is_empty()).collect();
-            let wish = Wish { fleet: call.fleet, waiting: &[], known: &known, say: call.say };
+            let doubts = Mutex::new(Vec::new());
+            let say = |kind: Kind| {
+                if let Kind::Warning { text } = &kind {
+                    doubts.lock().push(text.clone());
+                }
+                (call.say)(kind)
+            };
+            let wish = Wish { fleet: call.fleet, waiting: &[], known: &known, say: &say };
             let clusters = guard.clusters(wish).await.into_iter().chain(unasked(&all));
             let clusters: Vec<Value> = clusters.map(|one| cluster(&one, &all)).collect();
-            let result = Map::from_iter([("clusters".to_owned(), Value::from(clusters))]);
+            let result = Map::from_iter([
+                ("clusters".to_owned(), Value::from(clusters)),
+                ("doubts".to_owned(), json!(*doubts.lock())),
+            ]);
             Ok(Outcome { result, ..Outcome::default() })
         })
     }

@@ -224,8 +224,8 @@ fn halted(kinds: &[Kind]) -> (Fault, &str, &str) {
 
 #[tokio::test]
 async fn a_stop_request_ends_the_wait_for_a_member_that_may_not_stop() {
-    // All members are asked before the run, and once more for the locks if there is no rolling play. The guard looks at them for the second time.
-    for (playbook, questions) in [(RESTART.to_owned(), 12), (format!("{ROLLING}  - {{command: renew}}\n"), 9)] {
+    // All members are asked before the run. The guard looks at them for the second time.
+    for (playbook, questions) in [(RESTART.to_owned(), 9), (format!("{ROLLING}  - {{command: renew}}\n"), 9)] {
         let all = BTreeSet::from(["h1", "h2", "h3"]);
         let hosts = Hosts::with(World { needed: all, stops_at: Some(("state", questions)), ..World::default() });
         let (code, kinds) = hosts.play(&playbook).await;
@@ -238,7 +238,7 @@ async fn a_stop_request_ends_the_wait_for_a_member_that_may_not_stop() {
 
 #[tokio::test]
 async fn a_stop_request_ends_a_question_that_hangs() {
-    // Members are asked before the run, for the locks, and by the guard.
+    // Members are asked before the run, by the guard, and again once one is drained.
     for question in 1..=3 {
         let hosts = Hosts::with(World { silent: Some(("h2", question)), ..World::default() });
         assert_eq!((hosts.play(RESTART).await.0, hosts.acts()), (20, Vec::new()), "question {question}");

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use crate::events::{Fault, Kind};
+use crate::modules::guard::whole_host::WholeHost;
 use crate::modules::{Failure, Fleet as _, OnHost};
 use crate::remote::{AtGate, GateOrder};
 
@@ -33,6 +34,7 @@ impl Asker<'_> {
         let boot = members.gates_on(host).into_iter().find(|(_, gate)| gate.last.at == Some(AtGate::HostDown));
         let boot = boot.map(|(_, gate)| gate.last.boot);
         let _goes_down = boot.as_ref().map(|_| Listed::new(members, |state: &mut State| &mut state.going_down, host));
+        let _whole = boot.as_ref().map(|_| WholeHost::mark(&self.fleet, host));
         let on = if boot.is_some() { on } else { self.one_of_each_cluster(&on) };
         // Another run may give the stop its turn, and the host may start to shut down.
         let waits = || {

@@ -5,12 +5,16 @@ use std::time::{Duration, Instant};
 use crate::events::{Fault, Kind};
 use crate::modules::guard::carriers::Carriers;
 use crate::modules::guard::jobs::is_changing;
-use crate::modules::guard::{After, Wish, last_words};
+use crate::modules::guard::{After, OnHost, Wish, last_words};
 use crate::modules::{Failure, Fleet};
 use crate::remote::{Probe, RemotePath, UnitState};
 
-use super::member::Seen;
-use super::{Described, judge};
+use super::history::History;
+use super::judge::Count;
+use super::look::Described;
+use super::permission::PATIENCE;
+use super::seen::{Life, Seat, Seen};
+use super::units;
 
 /// The pause between two questions.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -44,14 +48,59 @@ impl Now {
 }
 
 impl Described {
-    pub(super) async fn is_back(&self, wish: &Wish<'_>, host: &str, unit: &str) -> Result<After, Failure> {
+    /// Waits for these members, and for those that could not serve without them.
+    pub(super) async fn are_back(&self, wish: &Wish<'_>, on: &OnHost) -> Result<After, Failure> {
+        let history = History::of(wish.fleet, &self.name);
+        let is_early = history.lock().early.iter().any(|early| early.host == on.host);
+        if self.host_is_back(wish, on, is_early).await? == After::Stopped {
+            return Ok(After::Stopped);
+        }
+        history.lock().back.insert(on.host.clone(), Instant::now());
+        let hosts = self.hosts_of(wish.fleet, &on.host)?;
+        let is_due = |early: &mut OnHost| !is_early && hosts.contains(&early.host.as_str());
+        let due: Vec<OnHost> = history.lock().early.extract_if(.., is_due).collect();
+        for early in due {
+            self.host_is_back(wish, &early, false).await?;
+        }
+        Ok(After::Back)
+    }
+
+    async fn host_is_back(&self, wish: &Wish<'_>, on: &OnHost, is_early: bool) -> Result<After, Failure> {
+        let Some(of) = self.hosts.get(&on.host) else { return Ok(After::Back) };
+        let started = Instant::now();
+        let seats = loop {
+            match self.seats_on(wish.fleet, &on.host, wish.known).await {
+                Err(failure) if failure.lost && started.elapsed() < of.catch_up_timeout => {
+                    tokio::time::sleep(RECONNECT).await
+                }
+                seats => break seats?,
+            }
+        };
+        for seat in seats.iter().filter(|seat| seat.is_among(on)) {
+            let unit = seat.units.iter().find(|unit| on.units.contains(unit)).map_or(seat.first_unit(), String::as_str);
+            if Box::pin(self.is_back(wish, seat, unit, is_early)).await? == After::Stopped {
+                return Ok(After::Stopped);
+            }
+        }
+        Ok(After::Back)
+    }
+
+    /// Waits for the member that was last in this unit.
+    async fn is_back<'s>(
+        &self,
+        wish: &Wish<'_>,
+        seat: &'s Seat,
+        mut unit: &'s str,
+        is_early: bool,
+    ) -> Result<After, Failure> {
+        let host = seat.host.as_str();
         let member = self.member(wish.fleet, host)?;
         let (begun, limit) = (Instant::now(), member.of.catch_up_timeout);
         let (mut starts, mut why, mut said) = (None, "it does not answer".to_owned(), String::new());
         let (mut revived, mut again) = (member.of.revive.is_none() && member.of.drain.is_none(), PAUSE);
         let mut took = Duration::ZERO;
         loop {
-            let (probe, state) = match state(wish.fleet, host, unit).await {
+            let (probe, state) = match state(wish.fleet, seat, &mut unit).await {
                 Ok(found) => found,
                 // The host may still be booting.
                 Err(failure) if failure.lost && begun.elapsed() < limit => {
@@ -72,10 +121,13 @@ impl Described {
                 Now::Changes => why = format!("systemd reports {} ({})", state.active_state(), state.sub_state()),
                 Now::Runs => {
                     let asked = Instant::now();
-                    let seen = member.look(unit).await?;
+                    let seen = member.look(seat).await;
                     took = asked.elapsed();
+                    if is_early && seen.life == Life::Broken && begun.elapsed() > PATIENCE.min(limit / 2) {
+                        return Ok(After::Back);
+                    }
                     if !revived {
-                        match member.revive(&seen, wish.say).await {
+                        match member.in_unit(unit).revive(&seen, wish.say).await {
                             Ok(()) => revived = true,
                             Err(failure) => {
                                 why = failure.msg;
@@ -83,20 +135,18 @@ impl Described {
                                 again *= 2;
                             }
                         }
-                    } else if let Err(not_yet) = seen.health {
+                    } else if let Some(not_yet) = self.lacks(wish, &seen).await {
                         why = not_yet;
-                    } else if let Err(needed) = seen.needed
-                        && self.all_healthy(wish, host).await
-                    {
-                        // The cluster still has to recover from the stop, which it cannot while another member is down.
-                        why = needed;
                     } else {
                         return Ok(After::Back);
                     }
                 }
             }
             if begun.elapsed() > limit {
-                let why = format!("not healthy after {} s (`catch_up_timeout`): {why}", begun.elapsed().as_secs());
+                let why = format!(
+                    "not healthy after {} s: {why}\nif it only needs more time, raise the guard's `catch_up_timeout`",
+                    begun.elapsed().as_secs()
+                );
                 return Err(self.gone((wish, &probe), host, unit, &why).await);
             }
             if said != why && begun.elapsed() > RECONNECT {
@@ -109,17 +159,35 @@ impl Described {
         }
     }
 
-    async fn all_healthy(&self, wish: &Wish<'_>, host: &str) -> bool {
-        let looked = self.look(wish.fleet, host, wish.known).await;
-        looked.is_ok_and(|looked| looked.members.iter().all(Seen::is_healthy))
+    /// Returns why a member that runs is not back yet.
+    async fn lacks(&self, wish: &Wish<'_>, seen: &Seen) -> Option<String> {
+        if let Err(why) = &seen.health {
+            return Some(why.clone());
+        }
+        let (on, needed) = (seen.alone(), seen.needed.as_ref().filter(|unmet| !unmet.lasts));
+        if needed.is_none() && seen.size.is_none() {
+            return None;
+        }
+        let seats = self.seats_around(wish.fleet, &on, wish.known).await.ok()?;
+        if needed.is_none() && seen.size >= seats.first().map(Vec::len) {
+            return None;
+        }
+        let members = self.ask_all(wish.fleet, &seats).await.ok()?.concat();
+        // It may have started as a cluster of its own.
+        let own = members.iter().find(|other| other.seat.is_among(&on)).and_then(|own| own.health.clone().err());
+        // The cluster still has to recover from the stop, which it cannot while another member is down.
+        own.or_else(|| needed.filter(|_| members.iter().all(Seen::is_healthy)).map(|unmet| unmet.why.clone()))
     }
 
     /// The failure for a member that does not come back, with the last lines of its journal.
     async fn gone(&self, (wish, probe): (&Wish<'_>, &Probe), host: &str, unit: &str, why: &str) -> Failure {
         let (mut fault, mut others) = (Fault::MemberDown, String::new());
-        if let Ok(looked) = self.look(wish.fleet, host, wish.known).await {
-            let (left, all) = (judge::healthy_without(&looked.members, host), looked.members.len());
-            if left < looked.of.stay_of(all) {
+        let on = OnHost { host: host.to_owned(), units: vec![unit.to_owned()] };
+        if let Some(members) = self.look(wish.fleet, &on, wish.known).await.unwrap_or_default().first() {
+            let count = Count::of(members, Some(&on), self.hosts.get(host).and_then(|of| of.stay));
+            let (left, all) =
+                (members.iter().filter(|seen| seen.is_healthy() && !seen.seat.is_among(&on)).count(), members.len());
+            if count.left < count.must {
                 fault = Fault::QuorumLost;
             }
             others = format!("\n{left} of {all} members are healthy");
@@ -141,8 +209,10 @@ async fn has_files(probe: &Probe, files: &[String]) -> Result<bool, Failure> {
     Ok(files.is_empty())
 }
 
-async fn state(fleet: &dyn Fleet, host: &str, unit: &str) -> Result<(Probe, UnitState), Failure> {
-    let probe = fleet.probe(host).await?.once();
+/// Returns the state of a member, which may have moved to another of its units.
+async fn state<'s>(fleet: &dyn Fleet, seat: &'s Seat, unit: &mut &'s str) -> Result<(Probe, UnitState), Failure> {
+    let probe = fleet.probe(&seat.host).await?.once();
+    *unit = units::in_use(&probe, seat).await?.unwrap_or(unit);
     let state = probe.unit(unit).await?;
     Ok((probe, state))
 }

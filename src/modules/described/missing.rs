@@ -3,44 +3,78 @@
 use std::collections::HashSet;
 
 use parking_lot::Mutex;
-use serde_json::Value;
 
 use super::drain::Say;
-use super::member::{Member, Seen};
+use super::look::Described;
+use super::seen::Seen;
 use crate::events::Kind;
-use crate::modules::Failure;
 use crate::modules::guard::partial;
+use crate::modules::{Failure, Fleet};
 use crate::remote::RunOptions;
+
+/// Why missing members matter.
+const NO_LOCK: &str = "no lock keeps another run from stopping one of them";
+/// Ends the line of a member without a vote, in a description with `votes`.
+const OBSERVER: &str = " observer";
 
 /// The clusters that need not be asked again, by guard and name.
 #[derive(Default)]
 struct Complete(Mutex<HashSet<(String, String)>>);
 
-impl Member<'_> {
-    /// Returns the reason to refuse a stop if this member knows more members than these.
-    pub(super) async fn misses(&self, members: &[Seen], say: Say<'_>) -> Result<Option<String>, Failure> {
-        let Some(node) = &self.of.members else { return Ok(None) };
-        let (complete, key) = (self.fleet.kept().of::<Complete>(), (self.of.name.clone(), self.cluster()?));
-        if partial::is_accepted(self.fleet, self.host) || complete.0.lock().contains(&key) {
+impl Described {
+    /// Returns the reason to refuse a stop if the cluster knows more members than these.
+    pub(super) async fn misses(
+        &self,
+        fleet: &dyn Fleet,
+        members: &[Seen],
+        say: Say<'_>,
+    ) -> Result<Option<String>, Failure> {
+        // Voters may know only each other.
+        let Some(seen) = members.iter().filter(|seen| seen.is_healthy()).min_by_key(|seen| seen.votes) else {
+            return Ok(None);
+        };
+        let (member, host, guard) = (self.member_of(fleet, seen)?, &seen.seat.host, &self.name);
+        let (complete, key) = (fleet.kept().of::<Complete>(), (guard.clone(), seen.seat.cluster.clone()));
+        if partial::is_accepted(fleet, host) || complete.0.lock().contains(&key) {
             return Ok(None);
         }
-        let line = self.text(node, &Value::Null)?;
-        let options = RunOptions { deadline: Some(self.of.ask_timeout), ..RunOptions::default() };
-        let ran = self.fleet.probe(self.host).await?.run_with(&["/bin/sh", "-c", &line], options).await?;
+        let Some(node) = &member.of.members else {
+            let size = seen.size.filter(|size| *size > members.len());
+            return Ok(size.map(|size| partial::refusal(&format!("{} of {size}", size - members.len()), NO_LOCK)));
+        };
+        let line = member.command(node, &seen.answer)?;
+        let options = RunOptions { deadline: Some(member.of.ask_timeout), ..RunOptions::default() };
+        let ran = fleet.probe(host).await?.run_with(&["/bin/sh", "-c", &line], options).await?;
         let said = String::from_utf8_lossy(&ran.stdout);
-        let named: Vec<&str> = said.lines().map(str::trim).filter(|name| !name.is_empty()).collect();
-        if !ran.success() || named.is_empty() {
-            let (host, guard, why) = (self.host, &self.of.name, ran.words());
+        let lines: Vec<&str> = said.lines().map(str::trim).filter(|name| !name.is_empty() && ran.success()).collect();
+        if lines.is_empty() {
             let text = format!(
-                "{host}: it is not known whether the inventory has all members of {guard}: `members` names none: {why}"
+                "{host}: it is not known whether the inventory has all members of {guard}: `members` names none: {}",
+                ran.words()
             );
             say(Kind::Warning { text })?;
-        } else if named.len() > members.len() {
-            let address = |seen: &Seen| self.fleet.var(&seen.host, "ansible_host")?.as_str().map(str::to_owned);
+        }
+        for votes in [true, false] {
+            let of_kind =
+                lines.iter().filter(|line| votes == (member.of.votes.is_empty() || !line.ends_with(OBSERVER)));
+            let named: Vec<&str> = of_kind.map(|line| line.trim_end_matches(OBSERVER)).collect();
+            let there: Vec<&String> =
+                members.iter().filter(|seen| seen.votes != Some(!votes)).map(|seen| &seen.seat.host).collect();
+            if named.len() <= there.len() {
+                continue;
+            }
+            if votes && !member.of.votes.is_empty() && members.iter().all(|seen| seen.votes != Some(true)) {
+                let text = format!(
+                    "{guard}: nothing guards the quorum of the members that vote ({}); add their hosts to the group that has the guard",
+                    named.join(", ")
+                );
+                say(Kind::Warning { text })?;
+                continue;
+            }
+            let address = |host: &str| fleet.var(host, "ansible_host")?.as_str().map(str::to_owned);
             let known: Vec<String> =
-                members.iter().flat_map(|seen| [Some(seen.host.clone()), address(seen)]).flatten().collect();
-            let why = "no lock keeps another run from stopping one of them";
-            return Ok(Some(partial::refusal(&missing(&named, &known, members.len()), why)));
+                there.iter().flat_map(|host| [Some((*host).clone()), address(host)]).flatten().collect();
+            return Ok(Some(partial::refusal(&missing(&named, &known, there.len()), NO_LOCK)));
         }
         complete.0.lock().insert(key);
         Ok(None)

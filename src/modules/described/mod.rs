@@ -1,35 +1,40 @@
 //! Guards that are described in the inventory: for each host, `quorate_guards` says which unit is a member, how to ask whether it is healthy, and when
 //! it may stop. For well-known systems the description comes with the program (`guards/`).
 
+mod answer;
 mod back;
 mod description;
 mod drain;
+mod history;
 mod judge;
+mod keys;
 mod look;
 mod member;
 mod missing;
 mod permission;
+mod question;
+mod read;
+mod seen;
 mod shipped;
+mod status;
 #[cfg(test)]
 mod tests;
+mod units;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::events::Fault;
 use crate::inventory::{Node, Problem};
 use crate::playbook::TaskOrder;
-use crate::remote::GateRule;
+use crate::remote::{GateRule, Probe};
 use crate::transport::BoxFuture;
 
-use super::guard::shutdowns::Stops;
-use super::guard::{After, AnyTask, Ask, Choice, Cluster, Condition, Guard, Member as Standing, Signs, Wish};
+use super::guard::whole_host::WholeHost;
+use super::guard::{After, AnyTask, Ask, Choice, Cluster, Condition, Guard, OnHost, Signs, Wish, fits_one};
 use super::{Failure, Fleet};
 use description::Description;
-use judge::No;
-use look::Looked;
-use member::Seen;
+pub(super) use look::Described;
 pub use shipped::SHIPPED;
 
 /// The variable with the descriptions.
@@ -38,16 +43,8 @@ pub const VARIABLE: &str = "quorate_guards";
 /// How long a member may take to close its connections once its stop has started.
 const LEAVES: Duration = Duration::from_secs(120);
 
-/// A guard that the inventory describes.
-#[derive(Debug)]
-struct Described {
-    name: String,
-    /// The hosts for which it is described.
-    hosts: BTreeMap<String, Arc<Description>>,
-}
-
 /// A guard with its name.
-type Named = (String, Arc<dyn Guard>);
+type Named = (String, Arc<Described>);
 
 /// Reads the value that `quorate_guards` has for each host, and returns the guards by name. `built_in` are names of guards that need no description.
 pub(super) fn guards<'n>(
@@ -57,9 +54,10 @@ pub(super) fn guards<'n>(
     // Hosts of a group share a value, which is then read once.
     let mut read: HashMap<(usize, usize), Vec<Arc<Description>>> = HashMap::new();
     let (mut guards, mut problems): (BTreeMap<String, Described>, _) = (BTreeMap::new(), Vec::new());
+    let mut changed: HashMap<(usize, usize), Arc<Description>> = HashMap::new();
     for (host, node) in values {
         let place = (Arc::as_ptr(&node.place.source).addr(), node.place.start);
-        let described = read.entry(place).or_insert_with(|| match description::read(node, built_in) {
+        let described = read.entry(place).or_insert_with(|| match read::read(node, built_in) {
             Ok(found) => found.into_iter().map(Arc::new).collect(),
             Err(wrong) => {
                 problems.extend(wrong);
@@ -69,10 +67,22 @@ pub(super) fn guards<'n>(
         for one in described.iter() {
             let new = || Described { name: one.name.clone(), hosts: BTreeMap::new() };
             let guard = guards.entry(one.name.clone()).or_insert_with(new);
+            // Changed keys apply to what the host has so far, so that it stays in its cluster.
+            let one = match guard.hosts.get(host).filter(|_| !one.changes.is_empty()) {
+                Some(below) => {
+                    changed.entry((Arc::as_ptr(below).addr(), Arc::as_ptr(one).addr())).or_insert_with(|| {
+                        read::changed(below, &one.changes).map(Arc::new).unwrap_or_else(|wrong| {
+                            problems.extend(wrong.into_iter().map(Problem::without_lines));
+                            Arc::clone(below)
+                        })
+                    })
+                }
+                None => one,
+            };
             guard.hosts.insert(host.to_owned(), Arc::clone(one));
         }
     }
-    let all = guards.into_iter().map(|(name, guard)| (name, Arc::new(guard) as Arc<dyn Guard>));
+    let all = guards.into_iter().map(|(name, guard)| (name, Arc::new(guard)));
     (all.collect(), problems)
 }
 
@@ -90,34 +100,36 @@ impl Guard for Described {
     }
 
     fn next<'a>(&'a self, ask: Ask<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
-        Box::pin(async move { self.permitted(ask.fleet, (ask.remaining, ask.order), &[], ask.say).await })
+        Box::pin(async move {
+            let _marks: Vec<WholeHost> = ask.remaining.iter().map(|host| WholeHost::mark(ask.fleet, host)).collect();
+            let waiting: Vec<OnHost> =
+                ask.remaining.iter().map(|host| OnHost { host: host.clone(), units: Vec::new() }).collect();
+            self.permitted(Wish { fleet: ask.fleet, waiting: &waiting, known: &[], say: ask.say }, ask.order).await
+        })
     }
 }
 
 impl AnyTask for Described {
     fn signs(&self, fleet: &dyn Fleet, host: &str) -> Signs {
-        let units = self.member(fleet, host).and_then(|member| member.units()).unwrap_or_default();
+        let Ok(member) = self.member(fleet, host) else { return Signs::default() };
+        let mut units = member.units().unwrap_or_default().concat();
+        let others: Vec<String> = member.found().into_iter().flatten().filter(|unit| !fits_one(&units, unit)).collect();
+        units.extend(others);
         Signs { units, programs: Vec::new() }
     }
 
     fn cluster<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>> {
         Box::pin(async move {
             let Some(first) = wish.waiting.first() else { return Ok(Vec::new()) };
-            let members = self.look(wish.fleet, &first.host, wish.known).await?.members;
-            Ok(members.into_iter().map(|seen| seen.host).collect())
+            // A host is locked once, whichever of its members stops first.
+            let clusters = self.seats(wish.fleet, &self.hosts_of(wish.fleet, &first.host)?, wish.known).await?;
+            let hosts: BTreeSet<String> = clusters.into_iter().flatten().map(|(seat, _)| seat.host).collect();
+            Ok(hosts.into_iter().collect())
         })
     }
 
     fn next_to_stop<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
-        Box::pin(async move {
-            let Some(first) = wish.waiting.first() else {
-                return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
-            };
-            let of = self.hosts_of(wish.fleet, &first.host)?;
-            let waiting = wish.waiting.iter().map(|on| on.host.clone()).filter(|host| of.contains(&host.as_str()));
-            let waiting: Vec<String> = waiting.collect();
-            self.permitted(wish.fleet, (&waiting, TaskOrder::LeaderLast), wish.known, wish.say).await
-        })
+        Box::pin(async move { self.permitted(wish, TaskOrder::LeaderLast).await })
     }
 
     fn call_off<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<(), Failure>> {
@@ -130,12 +142,7 @@ impl AnyTask for Described {
     fn back<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<After, Failure>> {
         Box::pin(async move {
             let Some(on) = wish.waiting.first() else { return Ok(After::Back) };
-            for unit in &on.units {
-                if self.is_back(&wish, &on.host, unit).await? == After::Stopped {
-                    return Ok(After::Stopped);
-                }
-            }
-            Ok(After::Back)
+            self.are_back(&wish, on).await
         })
     }
 
@@ -143,9 +150,9 @@ impl AnyTask for Described {
         Box::pin(async move {
             let mut found = Vec::new();
             let is_known = |hosts: &[&str]| wish.known.iter().any(|on| hosts.contains(&on.host.as_str()));
-            for (cluster, looked) in self.clusters(&wish, is_known).await {
-                let Ok(Looked { members, .. }) = looked else { continue };
-                let out = members.iter().filter_map(|seen| Some((seen.host.clone(), seen.health.clone().err()?)));
+            for (cluster, looked) in self.look_at_all(wish.fleet, wish.known, is_known).await {
+                let Ok(members) = looked else { continue };
+                let out = members.iter().filter_map(|seen| Some((seen.seat.host.clone(), seen.health.clone().err()?)));
                 found.push(Condition { cluster, members: members.len(), out: out.collect() });
             }
             found
@@ -156,18 +163,21 @@ impl AnyTask for Described {
         Box::pin(async move {
             let Ok(member) = self.member(fleet, host) else { return Ok(()) };
             member.has_variables()?;
-            let seen = if ask { self.look_at(fleet, host, &[]).await? } else { Vec::new() };
+            let seen = if ask { self.look_at(fleet, host).await? } else { Vec::new() };
             seen.into_iter().find_map(|seen| seen.misfit).map_or(Ok(()), Err)
         })
     }
 
-    fn gate_rule<'a>(&'a self, fleet: &'a dyn Fleet, host: &'a str, _: &'a str) -> BoxFuture<'a, Option<GateRule>> {
+    fn gate_rule<'a>(&'a self, fleet: &'a dyn Fleet, host: &'a str, unit: &'a str) -> BoxFuture<'a, Option<GateRule>> {
         Box::pin(async move {
-            let (member, mut hosts) = (self.member(fleet, host).ok()?, self.hosts_of(fleet, host).ok()?);
+            let (member, hosts) = (self.member(fleet, host).ok()?.in_unit(unit), self.hosts_of(fleet, host).ok()?);
             let place = hosts.iter().position(|other| *other == host)?;
             let mut rule = GateRule::by_the_clock(place, hosts.len(), member.of.catch_up_timeout);
-            hosts.retain(|other| self.may_have_member(fleet, other));
-            rule.peers = member.of.stay.map_or(hosts.len().saturating_sub(1), |stay| stay.of(hosts.len()));
+            let all = hosts
+                .iter()
+                .filter(|other| self.member(fleet, other).is_ok_and(|other| other.may_be_with(&member)))
+                .count();
+            rule.peers = member.of.stay.map_or(all.saturating_sub(1), |stay| stay.of(all));
             if let Some(port) = member.peer_port().ok()? {
                 (rule.ports, rule.apart) = (vec![port], rule.apart.min(LEAVES));
             }
@@ -184,50 +194,49 @@ impl AnyTask for Described {
     }
 
     fn clusters<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Vec<Cluster>> {
-        Box::pin(async move {
-            let mut found = Vec::new();
-            for (name, looked) in Described::clusters(self, &wish, |_| true).await {
-                let Looked { members, of } = match looked {
-                    Ok(looked) => looked,
-                    Err(failure) => {
-                        found.push(Cluster { name, members: Vec::new(), problem: Some(failure.msg) });
-                        continue;
-                    }
-                };
-                let healthy = members.iter().find(|seen| seen.is_healthy());
-                let missing = match healthy.and_then(|seen| self.member(wish.fleet, &seen.host).ok()) {
-                    Some(member) => member.misses(&members, wish.say).await.ok().flatten(),
-                    None => None,
-                };
-                let may_stop = |seen: &Seen| {
-                    if !seen.runs && seen.lost.is_none() {
-                        return Ok("it is not running, so a restart costs nothing".to_owned());
-                    }
-                    if let Some(why) = &missing {
-                        return Err(why.clone());
-                    }
-                    let stops = Stops { left: 1, back: of.catch_up_timeout };
-                    let later = judge::none_leaves(&members, &seen.host, of.stay, stops);
-                    later.and_then(|_| judge::may_stop(&members, &seen.host, of.stay)).map_err(|no| match no {
-                        // The reason stands with each member.
-                        No::Others(_) => "others are not healthy".to_owned(),
-                        No::Itself(_) => "it is not healthy, and may recover".to_owned(),
-                        No::TooFew(why) | No::Leaves(why) => why,
-                        No::Needed(_) => seen.needed.clone().err().unwrap_or_default(),
-                    })
-                };
-                let problem = members.is_empty().then(|| self.without_members(wish.fleet)).flatten();
-                let standing = |seen: &Seen| Standing {
-                    host: seen.host.clone(),
-                    unit: seen.unit.clone(),
-                    health: seen.health.clone(),
-                    leads: (!of.leader.is_empty() && seen.is_healthy()).then_some(seen.leads),
-                    may_stop: may_stop(seen),
-                    not_asked: seen.lost.is_some(),
-                };
-                found.push(Cluster { name, members: members.iter().map(standing).collect(), problem });
-            }
-            found
-        })
+        Box::pin(self.status(wish))
+    }
+}
+
+/// A member on a host.
+pub(super) struct InUnit {
+    /// The unit that it is in.
+    pub(super) unit: String,
+    /// The unit that runs it after a restart.
+    pub(super) next: String,
+    /// All its units.
+    pub(super) all: Vec<String>,
+}
+
+impl Described {
+    /// Searches a host for units that the description knows by other names than these.
+    pub(super) async fn learn_names(&self, fleet: &dyn Fleet, probe: &Probe, on: &OnHost) -> Result<(), Failure> {
+        let Ok(member) = self.member(fleet, &on.host) else { return Ok(()) };
+        member.search(Some(probe), std::slice::from_ref(on)).await.map(drop)
+    }
+
+    /// Returns the members that are in these units; `by_health`, those that are not healthy come first.
+    pub(super) async fn members_in(
+        &self,
+        fleet: &dyn Fleet,
+        on: &OnHost,
+        by_health: bool,
+    ) -> Result<Vec<InUnit>, Failure> {
+        let (mut found, probe) = (Vec::new(), fleet.probe(&on.host).await?);
+        let mut seats = self.seats_on(fleet, &on.host, std::slice::from_ref(on)).await?;
+        seats.retain(|seat| seat.is_among(on));
+        if by_health && seats.len() > 1 {
+            let members = self.look_at(fleet, &on.host).await?;
+            seats.sort_by_key(|seat| members.iter().any(|seen| seen.seat.units == seat.units && seen.is_healthy()));
+        }
+        for seat in seats {
+            let unit = units::in_use(&probe, &seat).await?.unwrap_or(seat.first_unit());
+            found.push(InUnit {
+                unit: unit.to_owned(),
+                next: units::successor(&seat, unit).to_owned(),
+                all: seat.units,
+            });
+        }
+        Ok(found)
     }
 }

@@ -2,10 +2,8 @@
 
 use std::path::Path;
 
-use crate::inventory::{NodeValue, Source, from_yaml};
+use crate::inventory::{Entry, Node, NodeValue, Source, from_yaml};
 use crate::playbook::Shipped;
-
-use super::description::{self, Description};
 
 macro_rules! shipped {
     ($($name:literal)*) => {
@@ -16,14 +14,13 @@ macro_rules! shipped {
 /// All of them, by name.
 pub const SHIPPED: &[Shipped] = shipped!("galera" "kafka" "kubeadm" "patroni" "rabbitmq" "zookeeper");
 
-/// Returns the description with that name.
-pub(super) fn description(name: &str) -> Option<Description> {
+/// Returns the keys of the description with that name.
+pub(super) fn entries(name: &str) -> Option<Vec<Entry>> {
     let shipped = SHIPPED.iter().find(|shipped| shipped.name == name)?;
     let source = Source::new(Path::new("<quorate>/guards").join(format!("{name}.yml")), shipped.text);
-    let file = from_yaml(&source).ok()?;
-    let NodeValue::Mapping(entries) = file.value else { return None };
-    let variable = entries.into_iter().find(|entry| entry.key == super::VARIABLE)?;
-    description::read(&variable.value, &[]).ok()?.into_iter().next()
+    let keys = |node: Node| if let NodeValue::Mapping(entries) = node.value { Some(entries) } else { None };
+    let guards = keys(from_yaml(&source).ok()?)?.pop()?.value;
+    keys(keys(guards)?.into_iter().find(|entry| entry.key == name)?.value)
 }
 
 #[cfg(test)]
@@ -40,7 +37,8 @@ mod tests {
         files.sort();
         assert_eq!(SHIPPED.iter().map(|shipped| shipped.name).collect::<Vec<_>>(), files);
         for shipped in SHIPPED {
-            assert_eq!(description(shipped.name).map(|read| read.name).as_deref(), Some(shipped.name));
+            let entries = entries(shipped.name).unwrap();
+            super::super::keys::read(shipped.name, &entries[0].key_place, &entries).unwrap();
             assert!(shipped.summary().ends_with('.') && shipped.summary().len() <= 100, "{}", shipped.summary());
             assert!(shipped.text.contains("\n# Guide: https://"), "{}", shipped.name);
         }

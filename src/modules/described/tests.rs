@@ -4,7 +4,7 @@ use description::{Description, Question, Stay};
 
 fn read(text: &str) -> Result<Vec<Description>, Vec<String>> {
     let source = Source::new("guards.yml", text);
-    let read = description::read(&from_yaml(&source).unwrap(), &["etcd"]);
+    let read = read::read(&from_yaml(&source).unwrap(), &["etcd"]);
     read.map_err(|problems| problems.iter().map(ToString::to_string).collect())
 }
 
@@ -78,4 +78,38 @@ fn hosts_with_the_same_value_share_its_faults() {
     let (found, problems) = guards([("a", &node), ("b", &node)].into_iter(), &[]);
     assert!(found.is_empty());
     assert_eq!(problems.len(), 1);
+}
+
+#[test]
+fn a_part_of_a_description_inherits_the_rest_and_a_whole_one_nothing() {
+    let one = |text| read(text).unwrap().remove(0);
+    let part = one("galera: {catch_up_timeout: 7200, peer_port: ~}");
+    assert_eq!((part.catch_up_timeout.as_secs(), part.healthy.len()), (7200, one("galera").healthy.len()));
+    assert!(part.size.is_some() && part.peer_port.is_none());
+    assert!(matches!(one("galera: {url: 'http://localhost:9200/'}").question, Question::Url(_)));
+    let whole = one("galera: {unit: db, ask: 'true'}");
+    assert!(whole.healthy.is_empty() && whole.size.is_none() && whole.members.is_none() && whole.prelude.is_none());
+    assert_eq!(read("galera: {ask_timeuot: }").unwrap_err(), ["guards.yml:1:10: a guard has no key `ask_timeuot`"]);
+}
+
+#[test]
+fn a_host_with_a_changed_key_stays_in_its_cluster() {
+    let node = |name, text: &str| from_yaml(&Source::new(name, text)).unwrap();
+    let (group, host) =
+        (node("group.yml", "galera: {ask_timeout: 7}"), node("host.yml", "galera: {catch_up_timeout: 9}"));
+    let (found, _) = guards([("a", &group), ("b", &group), ("b", &host)].into_iter(), &[]);
+    let [a, b] = ["a", "b"].map(|host| &found[0].1.hosts[host]);
+    assert!(a.place.is_same(&b.place));
+    assert_eq!([a.catch_up_timeout, b.catch_up_timeout, b.ask_timeout].map(|time| time.as_secs()), [600, 9, 7]);
+}
+
+#[test]
+fn no_problem_quotes_a_line_with_a_secret() {
+    for keys in ["url: 'http://a:sesame@b/'", "url: x, headers: {A: sesame}", "url: x, password: sesame"] {
+        let node = from_yaml(&Source::new("guards.yml", format!("web: {{{keys}}}"))).unwrap();
+        assert!(
+            read::read(&node, &[]).unwrap_err().iter().all(|problem| !problem.with_line().contains("sesame")),
+            "{keys}"
+        );
+    }
 }

@@ -9,8 +9,9 @@ use futures_util::future::join_all;
 
 use crate::events::{Fault, Verdict};
 use crate::inventory::{Node, Problem};
-use crate::modules::{Failure, Fleet, described};
-use crate::remote::GateRule;
+use crate::modules::described::{self, Described, InUnit};
+use crate::modules::{Failure, Fleet};
+use crate::remote::{GateRule, Probe};
 use crate::transport::BoxFuture;
 
 use super::carriers::Carriers;
@@ -25,7 +26,7 @@ const TRIES: usize = 5;
 #[derive(Clone)]
 enum One {
     BuiltIn(&'static dyn Guard),
-    Own(Arc<dyn Guard>),
+    Own(Arc<Described>),
 }
 
 impl Deref for One {
@@ -88,8 +89,73 @@ impl AllGuards {
 
     /// Returns the names of units in the descriptions for a host.
     pub(super) fn described_units(&self, fleet: &dyn Fleet, host: &str) -> Vec<String> {
-        let described = self.0.iter().filter(|(_, guard)| matches!(guard, One::Own(_)));
-        described.filter_map(|(_, guard)| guard.any_task()).flat_map(|guard| guard.signs(fleet, host).units).collect()
+        self.described().flat_map(|(_, guard)| guard.signs(fleet, host).units).collect()
+    }
+
+    fn described(&self) -> impl Iterator<Item = (&str, &Described)> {
+        self.0.iter().filter_map(|(name, guard)| match guard {
+            One::Own(guard) => Some((name.as_str(), guard.as_ref())),
+            One::BuiltIn(_) => None,
+        })
+    }
+
+    /// Finds out whether a description means one of these units by another of its names.
+    pub(super) async fn learn_names(&self, fleet: &dyn Fleet, probe: &Probe, on: &OnHost) -> Result<(), Failure> {
+        let signs = self.signs(fleet, &on.host);
+        if on.units.iter().all(|unit| signs.fit(unit, None)) {
+            return Ok(());
+        }
+        for (_, guard) in self.described().collect::<Vec<_>>() {
+            Box::pin(guard.learn_names(fleet, probe, on)).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the members that are in these units, each with the name of its guard.
+    pub(in crate::modules) async fn members_in(
+        &self,
+        fleet: &dyn Fleet,
+        on: &OnHost,
+        by_health: bool,
+    ) -> Result<Vec<(&str, InUnit)>, Failure> {
+        let mut found = Vec::new();
+        for (name, _, on) in self.by_guard(fleet, on) {
+            let described = self.described().find(|(other, _)| *other == name && on.units.len() > 1);
+            let members = match described {
+                Some((_, guard)) => Box::pin(guard.members_in(fleet, &on, by_health)).await?,
+                None => on
+                    .units
+                    .into_iter()
+                    .map(|unit| InUnit { next: unit.clone(), all: vec![unit.clone()], unit })
+                    .collect(),
+            };
+            found.extend(members.into_iter().map(|member| (name, member)));
+        }
+        Ok(found)
+    }
+
+    /// Refuses to start a unit whose member runs in another one, unless that one is stopped too.
+    pub(crate) async fn check_starts(
+        &self,
+        fleet: &dyn Fleet,
+        on: &OnHost,
+        started: &[String],
+        stopped: &[String],
+    ) -> Result<(), Failure> {
+        if on.units.len() < 2 || !on.units.iter().any(|unit| started.contains(unit)) {
+            return Ok(());
+        }
+        for (_, InUnit { unit, all, .. }) in self.members_in(fleet, on, false).await? {
+            let Some(second) = all.iter().find(|other| **other != unit && started.contains(other)) else { continue };
+            let (host, state) = (&on.host, fleet.probe(&on.host).await?.unit(&unit).await?);
+            if state.is_up() && !stopped.contains(&unit) && !state.get("Names").split(' ').any(|name| name == second) {
+                let text = format!(
+                    "{host}: the member runs in {unit}, so {second} would start it a second time\nnext: stop {unit} first, or use `quorate run restart --limit {host}`"
+                );
+                return Err(Failure::new(Fault::Failed, text));
+            }
+        }
+        Ok(())
     }
 
     /// Returns the members of a host with the guard and its name, for each guard that has one of them. A unit belongs to the first guard that knows it by

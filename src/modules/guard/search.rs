@@ -5,7 +5,7 @@ use crate::remote::{Apart, Probe, Runtime};
 
 use super::carriers::Carriers;
 use super::unasked::Unasked;
-use super::{AnyTask as _, fits_one};
+use super::{AnyTask as _, OnHost, fits_one};
 
 /// What was found on a host.
 #[derive(Clone, Debug, Default)]
@@ -27,6 +27,8 @@ impl Found {
         let Some(guards) = fleet.guards() else { return Ok(Self::default()) };
         let signs = guards.signs(fleet, host);
         let (services, apart) = probe.members(&signs.units, &signs.programs).await?;
+        let on = OnHost { host: host.to_owned(), units: services.units.into_iter().map(|(unit, _)| unit).collect() };
+        guards.learn_names(fleet, probe, &on).await?;
         let described = if apart.carriers.is_empty() { Vec::new() } else { guards.described_units(fleet, host) };
         let (carriers, others): (Vec<String>, _) =
             apart.carriers.iter().cloned().partition(|unit| fits_one(&described, unit));
@@ -41,7 +43,7 @@ impl Found {
         let runtime = apart.members.iter().map(|(runtime, _)| *runtime).find(|runtime| !is_asked(runtime));
         Ok(Self {
             as_root: services.as_root && probe.host().user().is_none(),
-            units: services.units.into_iter().map(|(unit, _)| unit).collect(),
+            units: on.units,
             unasked: runtime.map(|runtime| Unasked { runtime, units: others }),
             carriers,
             apart,

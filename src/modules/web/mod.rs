@@ -351,7 +351,8 @@ impl<'c> Client<'c> {
     }
 }
 
-fn basic(user: &str, password: &str) -> String {
+/// Returns the value of an `Authorization` header.
+pub(super) fn basic(user: &str, password: &str) -> String {
     format!("Basic {}", STANDARD.encode(format!("{user}:{password}")))
 }
 

@@ -10,7 +10,7 @@ pub(in crate::modules) struct Target {
     pub(super) port: u16,
     pub(super) path: String,
     /// The user and the password, if the URL has them.
-    pub(super) login: Option<(String, String)>,
+    pub(in crate::modules) login: Option<(String, String)>,
     /// The URL without user and password.
     pub(in crate::modules) shown: String,
 }

@@ -5,6 +5,7 @@ use serde_json::{Map, Value};
 use crate::events::{Fault, Kind};
 use crate::modules::guard::search::Found;
 use crate::modules::guard::unasked::MANIFESTS;
+use crate::modules::guard::whole_host::WholeHost;
 use crate::modules::stops::{Effects, touches, written_by};
 use crate::modules::{Failure, Fleet as _, OnHost, Script, Stops};
 use crate::playbook::{Scope as _, Variable};
@@ -121,6 +122,12 @@ impl CallFleet<'_> {
         };
         if self.is_in_turn() && reading.stops() {
             engine.members.acts_in_turn(self.on);
+        }
+        let units = OnHost { host: self.on.to_owned(), units: found.units.clone() };
+        let (started, stopped) = (&reading.effects.started, &reading.stopped);
+        // In a check run, earlier tasks have stopped nothing.
+        if engine.permit.is_some() {
+            Box::pin(engine.run.guards().check_starts(&asker.fleet, &units, started, stopped)).await?;
         }
         let all = self.outside_of_turn(&found);
         if engine.permit.is_some() {
@@ -317,6 +324,7 @@ impl CallFleet<'_> {
             return self.plan(asker, (&up, &down), why).await;
         }
         if !up.units.is_empty() {
+            let _whole = (why == Why::Host).then(|| WholeHost::mark(&asker.fleet, self.on));
             Box::pin(asker.admit(&up, GateOrder::Open, None)).await?;
             self.given.lock().permitted.push(up);
         }

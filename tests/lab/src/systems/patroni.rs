@@ -44,7 +44,7 @@ const ASK: &str = "SELECT split_part(current_setting('server_version'), ' ', 1),
 
 impl Service for Patroni {
     fn packages(&self) -> &'static [&'static str] {
-        &["patroni", "postgresql"]
+        &["patroni", "postgresql", "python3-etcd"]
     }
 
     fn etcd(&self) -> Option<&'static str> {

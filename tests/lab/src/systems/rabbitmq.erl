@@ -7,7 +7,8 @@ Late = fun(Queue) ->
     Own = [Replica || Replica <- Replicas(), lists:member({<<"Node Name">>, node()}, Replica)],
     lists:any(fun(Replica) ->
         State = proplists:get_value(<<"Raft State">>, Replica),
-        not lists:member(State, [leader, follower]) orelse proplists:get_value(<<"Log Index">>, Replica) < Committed
+        Last = proplists:get_value(<<"Last Log Index">>, Replica, proplists:get_value(<<"Log Index">>, Replica)),
+        not lists:member(State, [leader, follower]) orelse Last < Committed
     end, Own)
 end,
 Queues = [Queue || Queue <- rabbit_amqqueue:list(), amqqueue:get_type(Queue) =:= rabbit_quorum_queue],

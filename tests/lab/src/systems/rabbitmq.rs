@@ -33,8 +33,8 @@ impl Service for RabbitMq {
         "/var/lib/rabbitmq"
     }
 
-    fn furnish(&self, site: &Site, _host: &Host, root: &Path) -> Result<(), ActError> {
-        write(&root.join("etc/rabbitmq/rabbitmq.conf"), settings(site), 0o644, ROOT)?;
+    fn furnish(&self, site: &Site, host: &Host, root: &Path) -> Result<(), ActError> {
+        write(&root.join("etc/rabbitmq/rabbitmq.conf"), settings(site, host), 0o644, ROOT)?;
         write(&root.join("etc/rabbitmq/rabbitmq-env.conf"), ENVIRONMENT, 0o644, ROOT)?;
         super::disable(root, "multi-user.target.wants/rabbitmq-server.service")
     }
@@ -68,9 +68,10 @@ fn answer(text: &str) -> Option<Answer> {
     })
 }
 
-fn settings(site: &Site) -> String {
+/// A node knows only those that start before it: from 3.13 on, it would wait for the others.
+fn settings(site: &Site, host: &Host) -> String {
     let mut text = "cluster_formation.peer_discovery_backend = classic_config\n".to_owned();
-    for (number, member) in (1..).zip(site.members()) {
+    for (number, member) in (1..).zip(site.members()).filter(|(_, member)| member.address <= host.address) {
         let _ = writeln!(text, "cluster_formation.classic_config.nodes.{number} = rabbit@{}", member.name);
     }
     text.push_str("cluster_partition_handling = pause_minority\ndefault_user = lab\ndefault_pass = lab\n");

@@ -1,0 +1,71 @@
+//! The state of a guard's clusters, for `quorate status`.
+
+use super::description::Description;
+use super::judge::{self, No};
+use super::look::Described;
+use super::permission::PATIENCE;
+use super::seen::{Life, Seen};
+use crate::modules::guard::shutdowns::Stops;
+use crate::modules::guard::whole_host::WholeHost;
+use crate::modules::guard::{Cluster, Member, Wish};
+
+impl Described {
+    pub(super) async fn status(&self, wish: Wish<'_>) -> Vec<Cluster> {
+        // A "yes" must hold for a reboot too.
+        let _marks: Vec<WholeHost> = self.hosts.keys().map(|host| WholeHost::mark(wish.fleet, host)).collect();
+        let mut found = Vec::new();
+        for (name, members) in self.look_at_all(wish.fleet, wish.known, |_| true).await {
+            let members = match members {
+                Ok(members) => members,
+                Err(failure) => {
+                    found.push(Cluster { name, members: Vec::new(), problem: Some(failure.msg) });
+                    continue;
+                }
+            };
+            let missing = self.misses(wish.fleet, &members, wish.say).await.ok().flatten();
+            let problem = members.is_empty().then(|| self.without_members(wish.fleet)).flatten();
+            let row = |seen: &Seen| {
+                let of = self.hosts.get(&seen.seat.host)?;
+                Some(Member {
+                    host: seen.seat.host.clone(),
+                    unit: seen.unit.clone(),
+                    health: seen.health.clone(),
+                    leads: (!of.leader.is_empty() && seen.is_healthy() && seen.votes != Some(false))
+                        .then_some(seen.leads),
+                    may_stop: may_stop(&members, seen, of, missing.as_deref()),
+                    not_asked: seen.lost.is_some(),
+                })
+            };
+            found.push(Cluster { name, members: members.iter().filter_map(row).collect(), problem });
+        }
+        found
+    }
+}
+
+/// Returns the guard's answer without the reasons that are in the members' own rows.
+fn may_stop(members: &[Seen], seen: &Seen, of: &Description, missing: Option<&str>) -> Result<String, String> {
+    if seen.lost.is_some() {
+        return Err("its host must answer first".to_owned());
+    }
+    if seen.life == Life::Down {
+        return Ok("it is not running, so a restart costs nothing".to_owned());
+    }
+    if let Some(why) = missing {
+        return Err(why.to_owned());
+    }
+    let (on, stops) = (seen.alone(), Stops { left: 1, back: of.catch_up_timeout });
+    match judge::none_leaves(members, &on, of.stay, stops).and_then(|_| judge::may_stop(members, &on, of.stay)) {
+        Ok(_) if seen.life == Life::Broken => Ok("it takes no part in the cluster, so it goes first".to_owned()),
+        Ok(why) => Ok(why),
+        Err(No::Others(_)) => {
+            let sick: Vec<String> =
+                members.iter().filter(|other| other.seat != seen.seat && !other.is_healthy()).map(Seen::name).collect();
+            Err(format!("{} must be healthy first", sick.join(", ")))
+        }
+        Err(No::Itself(_)) => {
+            Err(format!("it may recover; a run waits {} s, then restarts it first", PATIENCE.as_secs()))
+        }
+        Err(No::TooFew(why) | No::Leaves(why)) => Err(why),
+        Err(No::Needed(unmet)) => Err(seen.needed.clone().unwrap_or(unmet).why),
+    }
+}
