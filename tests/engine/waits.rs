@@ -239,9 +239,9 @@ async fn a_stop_request_ends_the_wait_for_a_member_that_may_not_stop() {
 #[tokio::test]
 async fn a_stop_request_ends_a_question_that_hangs() {
     // Members are asked before the run, by the guard, and again once one is drained.
-    for question in 1..=3 {
+    for (question, acts) in [(1, ""), (2, ""), (3, "h1 leave, h1 enter")] {
         let hosts = Hosts::with(World { silent: Some(("h2", question)), ..World::default() });
-        assert_eq!((hosts.play(RESTART).await.0, hosts.acts()), (20, Vec::new()), "question {question}");
+        assert_eq!((hosts.play(RESTART).await.0, hosts.acts().join(", ")), (20, acts.to_owned()), "question {question}");
     }
 }
 
