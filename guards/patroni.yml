@@ -80,7 +80,9 @@ quorate_guards:
           source = get(members.get(own.get('tags', {}).get('replicatefrom'), leader)['api_url'], 'patroni')
           # Older releases say only on the other side that a replica streams.
           senders = [one['state'] for one in source.get('replication', []) if one['application_name'] == name]
-          if 'streaming' not in senders + [own.get('replication_state')]:
+          # In a standby cluster, a replica may have got more from the archive than its leader.
+          has_all = leader['role'] == 'standby_leader' and position(own) >= position(source) > 0
+          if 'streaming' not in senders + [own.get('replication_state')] and not has_all:
               return 'it does not stream from the leader, ' + leader['name']
           for attempt in range(10):
               lag = position(source) - position(get(url, 'patroni'))
@@ -115,7 +117,7 @@ quorate_guards:
       - that: not answer.json.paused or (quorate_host_stays_up and answer.json.outlives)
         fail_msg: >-
           Patroni is paused, and would not start PostgreSQL again; run `patronictl resume`{{
-          ', or restart only Patroni, in a play without `rolling`' if answer.json.outlives else ', or give the unit `KillMode=process`' }}
+          ', or restart only Patroni, in a play without `rolling`' if answer.json.outlives else '' }}
         wait: false
       - that: answer.json.paused or not answer.json.leads or answer.json.members | length < 2 or answer.json.successor
         fail_msg: no replica may take over; remove the tag `nofailover` from one

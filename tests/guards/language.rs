@@ -53,11 +53,11 @@ fn each_unit_of_a_host_is_asked_drained_and_mended_by_itself() {
     cluster.all_said(r"printf '[Service]\nExecStartPre=/bin/rm -f /run/sick-%%n\nExecStart=/bin/sleep infinity\n' >/etc/systemd/system/osd@.service
         systemctl daemon-reload; systemctl start osd@1 osd@2");
     let keys = "unit: 'osd@*', ask: 'test ! -e /run/sick-{{ unit }}', broken: answer.rc == 1, \
-        drain: 'test ! -e /run/sick-{{ unit }} && echo {{ unit }} >>/run/log', revive: 'echo back >>/run/log'";
+        drain: 'test ! -e /run/sick-{{ unit }} && echo {{ unit }} >>/run/acts', revive: 'echo back >>/run/acts'";
     with(&cluster, keys, &["run", "restart"])
         .ended(0)
         .mentions(&["6 of 6 healthy, 5 remain", "6 of 6 members serving"]);
-    assert_eq!(cluster.all_said("xargs </run/log"), ["osd@1.service back osd@2.service back"; 3]);
+    assert_eq!(cluster.all_said("xargs </run/acts"), ["osd@1.service back osd@2.service back"; 3]);
 
     cluster.said("patroni3", "touch /run/sick-osd@2.service");
     with(&cluster, keys, &["status"]).ended(11).mentions(&["no: patroni3 (osd@2.service) must be healthy first"]);

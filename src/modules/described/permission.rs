@@ -230,7 +230,9 @@ impl Described {
             match self.member_of(wish.fleet, seen)?.drain(seen, wish.say).await {
                 Ok(false) => continue,
                 Ok(true) => {}
-                Err(failure) if seen.is_healthy() || failure.lost => return Err(failure),
+                Err(failure) if seen.is_healthy() || failure.lost => {
+// The command may have done a part of its work.
+drained.extend((failure.fault == Fault::Failed).then(|| seen.clone())); return Err(failure); }
                 // The command is made from an answer that a broken member has not given.
                 Err(failure) if failure.fault == Fault::Input => continue,
                 Err(failure) => (wish.say)(Kind::Warning {

@@ -7,7 +7,7 @@ if [ "$1" = main ]; then
     unit=patroni file=config offset=0 api='' standby=''
 else
     unit=patroni@$1 file=$1 offset=1
-    api=', certfile: /etc/lab.pem, authentication: {username: admin, password: of-admin}'
+    api=', certfile: /etc/lab.pem, cafile: /etc/lab.pem, authentication: {username: admin, password: of-admin}'
     standby=', standby_cluster: {restore_command: "false", create_replica_methods: [copy]}'
     printf '#!/bin/sh\nPGPASSWORD=of-copier exec pg_basebackup -c fast -U copier -h %s -D %s\n' "$address" "/var/lib/postgresql/$1" >/usr/local/bin/copy
     chmod +x /usr/local/bin/copy
@@ -31,4 +31,5 @@ postgresql:
   parameters: {unix_socket_directories: '..', shared_buffers: 16MB}
   pg_hba: [host replication copier 0.0.0.0/0 md5, host all all 0.0.0.0/0 md5]
 END
+install -d -m 700 -o postgres -g postgres "/var/lib/postgresql/$1"
 systemctl enable --quiet --now "$unit"

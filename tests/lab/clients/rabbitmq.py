@@ -36,7 +36,8 @@ class RabbitMq(Client):
         for number in range(plan.clients):
             # The node that is asked leads the queue.
             with connect(plan, plan.members[number % len(plan.members)]) as connection:
-                arguments = {"x-queue-type": "quorum"}
+                # Each read puts its message back, and from 4.0 on a queue drops one after 20 deliveries.
+                arguments = {"x-queue-type": "quorum", "x-delivery-limit": 10**9}
                 connection.channel().queue_declare(queue(plan, number), durable=True, auto_delete=False, arguments=arguments)
 
     @classmethod
