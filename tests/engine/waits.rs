@@ -241,7 +241,11 @@ async fn a_stop_request_ends_a_question_that_hangs() {
     // Members are asked before the run, by the guard, and again once one is drained.
     for (question, acts) in [(1, ""), (2, ""), (3, "h1 leave, h1 enter")] {
         let hosts = Hosts::with(World { silent: Some(("h2", question)), ..World::default() });
-        assert_eq!((hosts.play(RESTART).await.0, hosts.acts().join(", ")), (20, acts.to_owned()), "question {question}");
+        assert_eq!(
+            (hosts.play(RESTART).await.0, hosts.acts().join(", ")),
+            (20, acts.to_owned()),
+            "question {question}"
+        );
     }
 }
 

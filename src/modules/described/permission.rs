@@ -231,8 +231,10 @@ impl Described {
                 Ok(false) => continue,
                 Ok(true) => {}
                 Err(failure) if seen.is_healthy() || failure.lost => {
-// The command may have done a part of its work.
-drained.extend((failure.fault == Fault::Failed).then(|| seen.clone())); return Err(failure); }
+                    // The command may have done a part of its work.
+                    drained.extend((failure.fault == Fault::Failed).then(|| seen.clone()));
+                    return Err(failure);
+                }
                 // The command is made from an answer that a broken member has not given.
                 Err(failure) if failure.fault == Fault::Input => continue,
                 Err(failure) => (wish.say)(Kind::Warning {

@@ -33,3 +33,5 @@ postgresql:
 END
 install -d -m 700 -o postgres -g postgres "/var/lib/postgresql/$1"
 systemctl enable --quiet --now "$unit"
+# The others copy from the first one.
+timeout 120 sh -c "until patronictl -c /etc/patroni/$file.yml list | grep -q Leader; do sleep 1; done"
