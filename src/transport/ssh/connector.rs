@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use secrecy::SecretString;
@@ -16,6 +16,7 @@ use super::dial::dial;
 use super::key_file::KeyRing;
 use super::known_hosts::KnownFiles;
 use super::link::{Link, SshSession};
+use super::refusals::Refusals;
 use super::route::{Around, Hop, ways};
 use super::watcher::NO_ANSWER;
 use crate::transport::local::LocalSession;
@@ -71,8 +72,7 @@ pub struct SshConnector {
     jumps: Mutex<HashMap<String, Arc<Shared>>>,
     /// Which routes are down, for targets with several.
     detours: Detours,
-    /// Rejected logins, by route and endpoint: a retry would lock us out (sshd's `PerSourcePenalties`).
-    rejected: Mutex<HashMap<String, ConnectError>>,
+    refusals: Mutex<Refusals>,
     /// The endpoint for each `HostKeyAlias`, and the hosts that showed each host key.
     aliases: Mutex<HashMap<String, String>>,
     host_keys: Mutex<HashMap<String, BTreeSet<String>>>,
@@ -109,7 +109,7 @@ impl SshConnector {
             known_hosts: KnownFiles::default(),
             jumps: Mutex::default(),
             detours: Detours::default(),
-            rejected: Mutex::default(),
+            refusals: Mutex::default(),
             aliases: Mutex::default(),
             host_keys: Mutex::default(),
             local_user: OnceLock::new(),
@@ -265,20 +265,16 @@ impl SshConnector {
     }
 
     async fn dial(&self, hop: &Hop, via: Option<&Arc<Link>>, way: &str) -> Result<Link, ConnectError> {
-        if let Some(rejected) = held(&self.rejected).get(way) {
-            return Err(rejected.clone());
+        if let Some(refusal) = held(&self.refusals).of(way, Instant::now()) {
+            return Err(refusal);
         }
         match dial(hop, via, &self.ring, (&self.addresses, &self.known_hosts), self.options.ask.as_ref()).await {
             Ok(link) => {
                 self.remember(hop, &link);
+                held(&self.refusals).note_success(way, hop.password.is_some());
                 Ok(link)
             }
-            Err(error) => {
-                if matches!(error, ConnectError::LoginRefused { .. }) {
-                    held(&self.rejected).insert(way.to_owned(), error.clone());
-                }
-                Err(error)
-            }
+            Err(error) => Err(held(&self.refusals).note_failure(way, error, Instant::now())),
         }
     }
 

@@ -15,6 +15,7 @@ mod login;
 mod names;
 pub mod options;
 mod quick_ack;
+mod refusals;
 mod route;
 mod watcher;
 
