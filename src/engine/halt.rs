@@ -50,6 +50,9 @@ pub(super) fn advice(msg: &str) -> Option<&str> {
 pub(super) fn after_a_no(fault: Fault) -> &'static str {
     match fault {
         Fault::Failed => "remove the reason, then run again",
+        Fault::MemberDown | Fault::QuorumLost => {
+            "restore the cluster to health, then run again; a member that is down may always be restarted (`quorate run restart --limit HOST`)"
+        }
         _ => "restore the cluster to health, then run again",
     }
 }

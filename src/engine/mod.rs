@@ -4,6 +4,7 @@ mod at_work;
 mod attempt;
 mod background;
 mod batch;
+mod broken_first;
 mod call;
 mod check;
 mod connections;

@@ -6,6 +6,7 @@ use crate::events::{Fault, Kind};
 use crate::playbook::Play;
 
 use super::batch::Batch;
+use super::broken_first::connects_first;
 use super::execute::Engine;
 use super::fleet::PlayFleet;
 use super::halt::{Break, Halt, input};
@@ -37,7 +38,13 @@ impl Engine<'_> {
         self.emit(Kind::PlayStarted { name, hosts: well })?;
         let batches = self.batches(play, planned)?;
         let count = batches.len();
-        for (index, hosts) in batches.into_iter().enumerate() {
+        let (mut left, may_search) = (planned.hosts.clone(), count > 1 && connects_first(play));
+        self.members.forget_broken();
+        for (index, size) in batches.iter().map(Vec::len).enumerate() {
+            if may_search {
+                Batch::new(self, play, planned, None, planned.hosts.clone()).put_broken_first(&mut left, size).await;
+            }
+            let hosts: Vec<String> = left.drain(..size).collect();
             if count > 1 {
                 self.emit(Kind::BatchStarted { hosts: hosts.clone() })?;
             }

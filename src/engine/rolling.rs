@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use crate::events::{Fault, Kind, Verdict};
 use crate::modules::guard::{Ask, Guard};
-use crate::modules::{Choice, Failure};
+use crate::modules::{self, Choice, Failure};
 use crate::playbook::{Play, Rolling};
 use crate::transport::BoxFuture;
 
@@ -18,6 +18,24 @@ use super::round::{Round, Turn};
 use super::rounds::Rounds;
 use super::run::Planned;
 use super::until::Closing;
+use super::walk::each_with_directives;
+
+/// The turns that a round gives to broken members, before all others.
+struct Mending {
+    /// The play's modules that work on a quorum system. They wait for their members themselves.
+    modules: Vec<&'static str>,
+    /// Whether only broken members have had a turn so far.
+    is_open: bool,
+    hosts: Vec<String>,
+}
+
+fn system_modules(play: &Play) -> Vec<&'static str> {
+    let mut names = Vec::new();
+    each_with_directives(play, &mut |task, _| {
+        names.extend(modules::find(&task.module).filter(|row| row.works_on_a_quorum_system()).map(|row| row.name));
+    });
+    names
+}
 
 impl Engine<'_> {
     /// Runs the play on its hosts, once for each round. Returns whether the next play is to run.
@@ -70,13 +88,15 @@ impl Engine<'_> {
         let batch = Batch::new(self, play, planned, None, planned.hosts.clone());
         let (lists, chain) = (batch.lists(), [&play.directives]);
         let gates = Gates::of(PlayFleet::of(&batch, &lists, &chain), &rolling.guard, &planned.hosts).await;
+        // A member that breaks after the first healthy one was stopped halts the play: the play may be the cause.
+        let mut mending = Mending { modules: system_modules(play), is_open: round.number <= 1, hosts: Vec::new() };
         while !remaining.is_empty() {
             self.stop_if_asked()?;
             self.window_fits(closing)?;
             self.locks_hold().await?;
             Box::pin(gates.before_turn()).await?;
             let begun = Instant::now();
-            let host = self.ask(guard, play, planned, rolling, &remaining, &done).await?;
+            let host = self.ask(guard, play, planned, rolling, (&remaining, &done), &mut mending).await?;
             if !Box::pin(gates.open_turn(&host)).await? {
                 continue;
             }
@@ -97,7 +117,11 @@ impl Engine<'_> {
             if !went_on || lost {
                 return Err(self.all_failed(&[host]));
             }
-            if guard.waits_after_turn() {
+            let was_mended = mending.is_open
+                && mending.modules.is_empty()
+                && self.permit.is_some()
+                && self.progress(|progress| progress.changed);
+            if guard.waits_after_turn() || was_mended {
                 self.members.acts_in_turn(&host);
             }
             Box::pin(gates.close_turn(&planned.name)).await?;
@@ -159,15 +183,27 @@ impl Engine<'_> {
         play: &Play,
         planned: &Planned,
         rolling: &Rolling,
-        remaining: &[String],
-        done: &[String],
+        (remaining, done): (&[String], &[String]),
+        mending: &mut Mending,
     ) -> Result<String, Halt> {
         let batch = Batch::new(self, play, planned, None, planned.hosts.clone());
         let lists = batch.lists();
         let chain = [&play.directives];
         let fleet = PlayFleet::of(&batch, &lists, &chain);
         let say = |kind: Kind| self.told(kind);
-        let answer = guard.next(Ask { fleet: &fleet, remaining, done, order: rolling.order, say: &say }).await;
+        let ask = || Ask { fleet: &fleet, remaining, done, order: rolling.order, say: &say };
+        let broken = if mending.is_open { guard.next_to_mend(ask(), &mending.modules).await.transpose() } else { None };
+        mending.is_open = broken.is_some();
+        let answer = match (broken, remaining.first()) {
+            (Some(answer), _) => answer.inspect(|choice| mending.hosts.push(choice.host.clone())),
+            // A check run has mended nothing, so the guard would refuse what a real run may do.
+            (None, Some(host)) if self.permit.is_none() && !mending.hosts.is_empty() => {
+                let reason =
+                    format!("only if the run brings back {}, and the guard agrees then", mending.hosts.join(", "));
+                Ok(Choice { host: host.clone(), verdict: Verdict { may: true, reason }, fault: Fault::MemberDown })
+            }
+            (None, _) => guard.next(ask()).await,
+        };
         let changed = self.progress(|progress| progress.changed);
         // Before the first change, a "no" is a refusal, whatever is wrong with the cluster. An unreachable host or a changed host key is reported as
         // such.

@@ -13,6 +13,7 @@ use crate::transport::BoxFuture;
 
 use super::at_work::{About, Begun, Ended, HostEnd, Work};
 use super::batch::{Batch, Ends};
+use super::broken_first::may_restart;
 use super::course::Group;
 use super::defaults;
 use super::execute::Engine;
@@ -149,7 +150,10 @@ impl<'b> Batch<'b> {
             return Ok(Begun::Passed(group));
         }
         self.engine.emit(about.started.clone())?;
-        let targets = if about.once { vec![first.clone()] } else { hosts };
+        let mut targets = if about.once { vec![first.clone()] } else { hosts };
+        if targets.len() > limit && work.is_empty() && may_restart(task, &chain) {
+            self.put_broken_first(&mut targets, limit).await;
+        }
         let locals: Vec<_> = targets.iter().map(|host| (host.clone(), self.failure_vars(host))).collect();
         // A host that continues alone runs the task for the hosts that come later, too.
         let sharers = about

@@ -58,6 +58,20 @@ pub trait Guard: Send + Sync {
     /// If the cluster could not be queried; that counts as a refusal too.
     fn next<'a>(&'a self, ask: Ask<'a>) -> BoxFuture<'a, Result<Choice, Failure>>;
 
+    /// Chooses a host whose member is broken, for a play that has not stopped a healthy member yet. `modules` are the play's modules that work on a
+    /// quorum system. Without such a host, [`Guard::next`] decides.
+    ///
+    /// # Errors
+    /// As [`Guard::next`].
+    fn next_to_mend<'a>(
+        &'a self,
+        ask: Ask<'a>,
+        modules: &'a [&'a str],
+    ) -> BoxFuture<'a, Result<Option<Choice>, Failure>> {
+        let _ = (ask, modules);
+        Box::pin(std::future::ready(Ok(None)))
+    }
+
     /// The name of the lock that a run holds on every host of the play, if only one run may work on the system at a
     /// time.
     fn lock(&self) -> Option<&'static str> {

@@ -145,6 +145,10 @@ impl Cluster {
         match command {
             "stop-by-a-script" => self.stop(host).await,
             "start-by-a-script" => self.start(host).await,
+            "start-slowly" => {
+                tokio::time::sleep(SLEEPS * 8).await;
+                self.start(host).await;
+            }
             "pkill etcd; start" | "kill-by-a-program" => {
                 self.kill(host);
                 self.start(host).await;

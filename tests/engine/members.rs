@@ -89,6 +89,34 @@ async fn a_check_run_ends_as_a_run_would_if_a_member_outside_the_play_is_down() 
 }
 
 #[tokio::test]
+async fn a_broken_member_goes_first_however_few_hosts_work_at_a_time() {
+    for described in [false, true] {
+        for (serial, throttle, forks) in [(0, 0, 5), (1, 0, 5), (2, 0, 5), (0, 1, 5), (0, 0, 2)] {
+            for task in ["service: {name: etcd, state: restarted}", "command: renew"] {
+                let cluster = Cluster::new();
+                cluster.world().described = described;
+                cluster.of("m3", |member| member.up = false);
+                let playbook =
+                    format!("- hosts: g\n  serial: {serial}\n  tasks:\n  - {{{task}, throttle: {throttle}}}\n");
+                let code = cluster.play(&playbook, |options| options.forks = forks).await;
+                let members = MEMBERS.map(|host| cluster.of(host, |member| (member.up, member.stops)));
+                assert_eq!((code, members), (0, [(true, 1), (true, 1), (true, 0)]), "{described} {forks} {playbook}");
+                assert_eq!(cluster.world().most_down, 1);
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn healthy_members_wait_for_a_slow_task_that_mends_a_broken_one() {
+    let cluster = Cluster::new();
+    cluster.of("m3", |member| member.up = false);
+    let task = "{command: \"{{ 'start-slowly' if inventory_hostname == 'm3' else 'renew' }}\"}";
+    assert_eq!(stops_by(&cluster, task).await, (0, [1, 1, 0]));
+    assert_eq!(cluster.world().most_down, 1);
+}
+
+#[tokio::test]
 async fn a_program_that_only_reads_needs_no_gate() {
     for (task, gates) in [
         ("{command: cat /proc/loadavg}", 0),

@@ -12,7 +12,7 @@ use super::Members;
 use super::asker::Asker;
 
 /// In plays with more hosts than this, only hosts that a task works on are searched for members. The guard finds the others in the members' own list.
-const MOST_HOSTS: usize = 64;
+pub(super) const MOST_HOSTS: usize = 64;
 
 impl Members {
     /// Whether the login on the host is root, if the host was searched.

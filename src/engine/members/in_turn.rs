@@ -106,7 +106,7 @@ impl Asker<'_> {
         let Some(on) = members.state().turn.clone() else { return Ok(()) };
         // The wait for the member, or the guard, reports a lost connection.
         let _ = engine.order_gates(&on, GateOrder::Shut).await;
-        if members.state().in_turn.remove(&on.host) && !on.units.is_empty() {
+        if members.state().in_turn.remove(&on.host) && !on.units.is_empty() && engine.permit.is_some() {
             Asker { by: &on.host, task: play, ..*self }.settle(&on, || true).await?;
         }
         members.state().turn = None;

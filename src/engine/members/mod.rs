@@ -15,6 +15,7 @@ mod in_turn;
 mod later;
 mod ledger;
 mod login;
+mod mending;
 mod queue;
 mod reading;
 mod serve;
@@ -73,6 +74,10 @@ struct State {
     turn: Option<OnHost>,
     /// Members that were not serving, and were stopped without asking. They must be back before the next one is stopped.
     freed: Vec<OnHost>,
+    /// Members that were not running when a task started on their host that may start them.
+    may_start: Vec<OnHost>,
+    /// The hosts of the current play whose members were broken, once it has looked for them.
+    broken: Option<Vec<String>>,
     /// Members that a task has stopped and left down.
     down: Vec<Down>,
     /// Why no more permissions are given, if so.

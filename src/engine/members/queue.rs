@@ -146,7 +146,7 @@ impl Asker<'_> {
                     match answer {
                         Ok(chosen) => {
                             let mut state = members.state();
-                            (state.chosen, state.told_locked) = (Some(chosen), false);
+                            (state.chosen, state.told_locked) = (chosen, false);
                         }
                         Err(halt)
                             if patient && halt.fault == Fault::Locked && self.engine().stop_if_asked().is_ok() =>
@@ -184,8 +184,9 @@ impl Asker<'_> {
         }
     }
 
-    /// Asks the guard which of the waiting members may stop next. `begun` says that a task is running already.
-    async fn ask(&self, on: &OnHost, begun: bool) -> Result<OnHost, Halt> {
+    /// Asks the guard which of the waiting members may stop next. `begun` says that a task is running already. Returns `None` if the guard must be
+    /// asked again.
+    async fn ask(&self, on: &OnHost, begun: bool) -> Result<Option<OnHost>, Halt> {
         tokio::time::sleep(OTHERS).await;
         let (engine, say) = (self.engine(), |kind: Kind| self.engine().told(kind));
         let freed = std::mem::take(&mut engine.members.state().freed);
@@ -194,7 +195,11 @@ impl Asker<'_> {
             let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(&freed), known: &known, say: &say };
             // A member that does not come back is reported by the guard, which finds it missing.
             tokio::select! {
-                _ = self.guard.back(wish) => {}
+                _ = self.guard.back(wish) => {
+                    if !engine.progress(|progress| progress.running.contains(&freed.host)) {
+                        engine.members.state().may_start.retain(|on| *on != freed);
+                    }
+                }
                 () = engine.interrupt.stopping() => {}
             }
         }
@@ -213,6 +218,9 @@ impl Asker<'_> {
             None => known.iter().map(|on| on.host.clone()).collect(),
         };
         self.put_gates_on(&cluster).await.map_err(|failure| Halt::of_failure(&failure))?;
+        // The gates have found the members that the play leaves out, so they too are asked through their own hosts.
+        let known = engine.members.known();
+        let wish = Wish { known: &known, ..wish };
         let changed = begun || engine.progress(|progress| progress.changed);
         // As in a rolling play, a "no" before the first change is a refusal.
         let meant = |fault: Fault| match fault {
@@ -228,10 +236,16 @@ impl Asker<'_> {
                 Choice { host: on.host.clone(), verdict: Verdict { may: false, reason }, fault: failure.fault }
             }
         };
+        if !verdict.may && matches!(fault, Fault::MemberDown | Fault::QuorumLost | Fault::Unreachable) {
+            tokio::select! {
+                may_differ = Box::pin(self.wait_for_mending()) => if may_differ { return Ok(None) },
+                () = engine.interrupt.stopping() => {}
+            }
+        }
         engine.emit(Kind::StopAsked { host: host.clone(), verdict: verdict.clone() })?;
         let chosen = waiting.into_iter().find(|waiting| waiting.host == host);
         match chosen {
-            Some(chosen) if verdict.may => Ok(chosen),
+            Some(chosen) if verdict.may => Ok(Some(chosen)),
             Some(_) => Err(Halt {
                 fault: meant(fault),
                 reason: format!("no member may be stopped now: {}", verdict.reason),

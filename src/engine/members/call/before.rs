@@ -132,6 +132,7 @@ impl CallFleet<'_> {
         let all = self.outside_of_turn(&found);
         if engine.permit.is_some() {
             asker.put_gates(&all, &root).await?;
+            engine.members.note_stopped(&all);
             asker.start_ledger(self.on, &root, std::time::Duration::ZERO).await?;
         }
         match self.needs_turn(&asker, stops, (&found, all), &reading) {
