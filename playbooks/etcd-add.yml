@@ -6,13 +6,14 @@
 # etcd_releases      a folder with etcd's release archives and their SHA256SUMS; the cluster's version is installed
 # etcd_address       a host variable: the IP address at which members and clients reach the host; by default `ansible_host`
 # etcd_certificates  for clusters with TLS: a folder with `ca.crt`, `HOST.crt` and `HOST.key`
-# etcd_options       a mapping of more options of etcd, such as `{quota-backend-bytes: 8589934592}`
+# etcd_options       a mapping of more options of etcd, such as `{quota-backend-bytes: 8589934592}` or `{auto-tls: true, peer-auto-tls: true}`
 # accept_downtime    `true` for clusters of one member before 3.4, which do not serve until the second one has started
 # etcd_backup_dir    where backups are kept: a folder on the control machine (by default beside the runs), or s3://BUCKET/PREFIX
 # etcd_unit, and the variables for authentication and TLS: see docs/upgrade.md
 #
 # The new host must have no etcd and no data of one. From 3.4 on the member starts as a learner, and gets its vote once it has caught up.
 # Backups of the other members are taken first. A run that was interrupted can be repeated.
+# From 3.5.30 and 3.6.11 on, other members may be down if those that serve are a quorum of the larger cluster, as four of five are.
 
 - name: Add a member
   hosts: etcd
@@ -22,8 +23,10 @@
   vars:
     address: "{{ etcd_address | default(ansible_host | default(inventory_hostname)) }}"
     at: "{{ '[' ~ address ~ ']' if ':' in address else address }}"
-    scheme: "{{ 'https' if etcd_certificates is defined else 'http' }}"
-    peer: "{{ scheme }}://{{ at }}:2380"
+    more_options: "{{ etcd_options | default({}) }}"
+    scheme: "{{ 'https' if etcd_certificates is defined or more_options['auto-tls'] | default(false) | bool else 'http' }}"
+    peer_scheme: "{{ 'https' if etcd_certificates is defined or more_options['peer-auto-tls'] | default(false) | bool else 'http' }}"
+    peer: "{{ peer_scheme }}://{{ at }}:2380"
     own:
       name: "{{ inventory_hostname }}"
       listen-peer-urls: "{{ peer }}"
@@ -53,6 +56,7 @@
         accept_downtime: "{{ accept_downtime | default(false) }}"
         instead_of: "{{ member | default(omit) }}"
         phase: check
+      register: etcd_before
       when: inventory_hostname == host
 
     - name: Set up etcd
@@ -60,7 +64,8 @@
         version: "{{ etcd_added.version }}"
         releases: "{{ etcd_releases }}"
         certificates: "{{ etcd_certificates | default(omit) }}"
-        options: "{{ etcd_options | default({}) | combine(own) }}"
+        unit: "{{ etcd_unit | default('etcd') }}"
+        options: "{{ etcd_added.options | combine(more_options, own) }}"
       when: inventory_hostname == host
 
     - name: Back up, verify and fetch the backup
@@ -68,7 +73,7 @@
         unit: "{{ etcd_unit | default('etcd') }}"
         dest: "{{ etcd_backup_dir | default(omit) }}"
         keep: "{{ etcd_backup_keep | default(5) }}"
-      when: inventory_hostname != host
+      when: [inventory_hostname != host, "inventory_hostname in hostvars[host].etcd_added.serving"]
 
     - name: Check that the members will accept each other
       etcd_add:
@@ -98,7 +103,7 @@
 
     - name: Start the member
       systemd:
-        name: etcd
+        name: "{{ etcd_unit | default('etcd') }}"
         state: started
         enabled: true
         daemon_reload: true
@@ -117,18 +122,20 @@
   hosts: etcd
   gather_facts: false
   become: true
+  vars:
+    were_all_up: "{{ hostvars[host].etcd_before.ansible_facts.etcd_added.down | length == 0 }}"
   tasks:
     - name: All members healthy and in agreement
       etcd_health:
         unit: "{{ etcd_unit | default('etcd') }}"
         timeout: 60
       run_once: true
-      when: not ansible_check_mode
+      when: [not ansible_check_mode, were_all_up]
 
     - name: Name the members in their files
       etcd_initial_cluster:
         unit: "{{ etcd_unit | default('etcd') }}"
-      when: not ansible_check_mode
+      when: [not ansible_check_mode, "were_all_up or inventory_hostname in hostvars[host].etcd_added.serving"]
 
     - name: Addresses for clients
       debug:

@@ -11,6 +11,8 @@
 # must start the same program as the same member on the same data. If systemd has not read a changed unit file yet, it is reloaded. A
 # program on the disk that differs from the running one is refused: use etcd-upgrade for that.
 #
+# A member that does not serve goes first, and the others wait until it serves.
+#
 # Stop and start are one transaction on the host, which finishes even if the connection is lost. If a member does not come back, the run
 # stops with exit 11 (12 without a quorum) and the last lines of its log, and no other member is touched.
 
@@ -20,19 +22,22 @@
   any_errors_fatal: true
   become: true
   tasks:
+    - name: Check that every member would start unchanged
+      etcd_restart:
+        unit: "{{ etcd_unit | default('etcd') }}"
+        phase: check
+      register: etcd_checked
+
     - name: Gather etcd facts
       etcd_facts:
         unit: "{{ etcd_unit | default('etcd') }}"
+      when: etcd_checked.broken is not defined
 
     - name: All members healthy and in agreement
       etcd_health:
         unit: "{{ etcd_unit | default('etcd') }}"
       run_once: true
-
-    - name: Check that every member would start unchanged
-      etcd_restart:
-        unit: "{{ etcd_unit | default('etcd') }}"
-        phase: check
+      when: ansible_play_hosts | map('extract', hostvars, 'etcd_checked') | selectattr('broken', 'defined') | list | length == 0
 
 - name: Restart the members
   hosts: etcd

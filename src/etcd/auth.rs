@@ -42,7 +42,8 @@ pub fn asks(status: u16, body: &[u8], named: bool) -> Option<Asks> {
         return Some(Asks::OtherCertificate);
     }
     let said = words(body)?;
-    if WHO.iter().any(|who| said.contains(who)) {
+    // Without a token, gRPC takes the common name of the certificate as the user, who need not exist.
+    if WHO.iter().any(|who| said.contains(who)) || (!named && said.contains("user name not found")) {
         return Some(Asks::Who);
     }
     let asks = if named { Asks::Rights(said.clone()) } else { Asks::Who };

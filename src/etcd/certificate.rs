@@ -77,7 +77,22 @@ pub enum Term {
     NotYet,
 }
 
+/// Whether a name in a certificate stands for a host; a star stands for its first label.
+fn covers(name: &str, host: &str) -> bool {
+    let tail = name.strip_prefix('*').and_then(|tail| Some((tail, host.split_once('.')?.1)));
+    name.eq_ignore_ascii_case(host)
+        || tail.is_some_and(|(tail, rest)| tail.trim_start_matches('.').eq_ignore_ascii_case(rest))
+}
+
 impl Certificate {
+    /// Whether its subjectAltName has this host name or address.
+    pub(crate) fn is_for(&self, host: &str) -> bool {
+        host.parse().map_or_else(
+            |_| self.names.iter().any(|name| covers(name, host)),
+            |address| self.addresses.contains(&address),
+        )
+    }
+
     /// Whether the certificate is valid at `now`.
     #[must_use]
     pub fn at(&self, now: Timestamp) -> Term {

@@ -9,8 +9,10 @@ use super::command_line::{is_true, option_of_variable, spoken};
 use super::config_file::{self, Key};
 use super::path::ENABLE_V2;
 
+pub(crate) use allowed::Side;
 pub use faults::FlagFault;
 
+mod allowed;
 mod faults;
 mod stricter;
 
@@ -172,6 +174,12 @@ impl Flags {
         // `ca-file` is the name of 2.0; 2.1 knows both.
         let ca = self.path("trusted-ca-file").or_else(|| self.path("ca-file"));
         (self.path("cert-file"), self.path("key-file"), ca)
+    }
+
+    /// The certificate that the member makes for its client port with `auto-tls`, unless the options name one: a path on the host.
+    pub(crate) fn self_signed_certificate(&self) -> Option<String> {
+        let makes = self.is_set("auto-tls") && self.path("cert-file").is_none();
+        makes.then(|| format!("{}/fixtures/client/cert.pem", self.data_dir()))
     }
 
     /// The certificate and key that the member uses when it is a client itself (3.5 and later), as paths on the host.

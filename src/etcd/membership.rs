@@ -1,8 +1,11 @@
-//! Whether a member may leave its cluster for good.
+//! Whether a member may join a cluster, or leave it for good.
 
 use std::collections::BTreeSet;
 
+use semver::Version;
+
 use super::answer::MemberEntry;
+use super::since;
 use super::view::{ClusterView, MemberView, quorum};
 
 /// A removal that leaves the cluster with its quorum.
@@ -121,6 +124,27 @@ pub fn may_remove(view: &ClusterView, name: &str) -> Result<Removal, RemovalRefu
     Ok(Removal { host, through: (*through).clone(), leads, heir: heir.id, left, member })
 }
 
+/// Checks that etcd takes a new member while that many of the voters serve, and that the cluster keeps its quorum until the new one has started.
+pub(crate) fn may_add(version: &Version, serving: usize, voters: usize, accept_downtime: bool) -> Result<(), String> {
+    let needed = quorum(voters + 1);
+    if serving >= voters {
+        // A learner does not count towards the quorum.
+        let may = serving >= needed || since::LEARNERS.holds(version) || accept_downtime;
+        let why = "the cluster would not serve until the new member has started; `accept_downtime` allows that";
+        return if may { Ok(()) } else { Err(why.to_owned()) };
+    }
+    let why = match since::ADDS_WITH_A_QUORUM.holds(version) {
+        _ if serving < needed => format!("a cluster of {} needs {needed}", voters + 1),
+        true => return Ok(()),
+        false => {
+            format!("etcd {version} takes a new member only while all serve; 3.5.30 and 3.6.11 need only a quorum")
+        }
+    };
+    Err(format!(
+        "only {serving} of {voters} members serve; restore or remove the others first, or use `etcd-replace`\n{why}"
+    ))
+}
+
 fn chosen(members: &[MemberEntry], name: &str) -> Result<MemberEntry, RemovalRefusal> {
     let is_it = |entry: &&MemberEntry| entry.name == name || format!("{:x}", entry.id) == name;
     let found: Vec<&MemberEntry> = members.iter().filter(is_it).collect();
@@ -168,6 +192,15 @@ mod tests {
             (format!("h{}", one.id), told)
         });
         ClusterView { hosts: hosts.collect(), ..ClusterView::default() }
+    }
+
+    #[test]
+    fn newer_releases_take_a_member_while_one_of_five_is_down() {
+        let may = |version: &str, serving, voters| may_add(&version.parse().unwrap(), serving, voters, false).is_ok();
+        assert!(["3.5.30", "3.6.11", "3.7.0"].iter().all(|version| may(version, 4, 5) && may(version, 3, 4)));
+        assert!(["3.4.45", "3.5.29", "3.6.10"].iter().all(|version| !may(version, 4, 5) && may(version, 5, 5)));
+        assert!(!may("3.7.0", 2, 3) && !may("3.7.0", 3, 5));
+        assert!(may("3.4.0", 1, 1) && !may("3.3.27", 1, 1));
     }
 
     #[test]

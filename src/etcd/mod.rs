@@ -13,6 +13,7 @@ mod config_file;
 mod defrag;
 mod flags;
 mod gateway;
+mod grpc;
 mod hop;
 mod key_hash;
 mod membership;
@@ -53,15 +54,19 @@ pub use defrag::{
     Behind, Worth, falls_behind, loses_by_snapshot, may_defragment, merges_leftovers, patience,
     quota as quota_of_database,
 };
+pub(crate) use flags::Side;
 pub use flags::{FlagFault, Flags};
 pub use gateway::{
     Api, MemberStatus, StoreState, absent_key, alarms, api, downgrade_taken, downgrade_to, gateway_count,
     gateway_members, gateway_read, keys_at, member_status,
 };
+pub(crate) use grpc::Rpc;
 pub use hop::{HopRefusal, judge, judge_down, may_be_left, refuses_risen};
 pub use key_hash::{HashBy, KeyHash, Sameness, hash_by, key_hash, key_hash_at, key_hash_of_tool, sameness};
+pub(crate) use membership::may_add;
 pub use membership::{Removal, RemovalRefusal, initial_cluster, may_remove};
 pub use not_now::NotNow;
+pub(crate) use order::may_mend;
 pub use order::{Rank, next};
 pub use path::{ENABLE_V2, Missing, PathFault, Step, end_of_v2, path, path_down, serves_v2_if_told, stop_with_v2};
 pub use peers::{SentBytes, apart, sent_to_peers};

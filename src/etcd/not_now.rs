@@ -156,6 +156,30 @@ pub enum NotNow {
 }
 
 impl NotNow {
+    /// Returns the reason together with what would remove it.
+    pub(crate) fn with_remedy(&self) -> String {
+        let remedy = match self {
+            Self::Alarm { .. } | Self::Leaves { .. } | Self::Learner { .. } => return self.to_string(),
+            Self::NotAsked { host } => format!("add {host} to the hosts of the play"),
+            Self::Stale { .. } => {
+                "run again when the hosts are less busy, or from a machine that is closer to them".to_owned()
+            }
+            Self::Silent { host, .. } | Self::Unhealthy { host, .. } | Self::NoRead { host, .. } => {
+                format!("{host} must serve before another member stops")
+            }
+            Self::NoLeader { .. } | Self::TwoLeaders { .. } | Self::TwoTerms { .. } => {
+                "all members must agree on one leader: check the network between them, and their disks".to_owned()
+            }
+            Self::TwoClusters { .. } => "give each cluster its own group, or choose one with `--limit`".to_owned(),
+            Self::TwoMemberLists { .. } => "run again when `etcdctl member list` shows the same on both".to_owned(),
+            Self::NotTheMembers { .. } => "the run needs exactly one host for each member".to_owned(),
+            Self::Lags { host, .. } => format!("run again when {host} has caught up"),
+            Self::NotBorneOut { host, leader, .. } => format!("{leader} must reach {host} at its peer URL"),
+            Self::NoQuorumLeft { .. } => "add members, or allow the outage with `--accept-downtime`".to_owned(),
+        };
+        format!("{self}; {remedy}")
+    }
+
     /// Whether the reason may go away soon by itself: an election, a short overload, or answers from before and after a change.
     #[must_use]
     pub fn may_pass(&self) -> bool {

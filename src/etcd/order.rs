@@ -1,7 +1,7 @@
 //! The order in which members are processed: unhealthy ones first, then followers, the leader last.
 
 use super::answer::Health;
-use super::view::ClusterView;
+use super::view::{ClusterView, quorum};
 
 /// A member's place in the order; lower ranks come first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -28,6 +28,22 @@ fn rank(view: &ClusterView, host: &str) -> Rank {
 #[must_use]
 pub fn next<'h>(view: &ClusterView, remaining: &'h [String]) -> Option<(&'h str, Rank)> {
     remaining.iter().map(|host| (host.as_str(), rank(view, host))).min_by_key(|(_, rank)| *rank)
+}
+
+/// Checks that the cluster can do without a member that runs and does not serve. Such a member may still vote: if others serve although they are too few
+/// for a quorum, it does.
+pub(crate) fn may_mend(view: &ClusterView, host: &str) -> Result<(), String> {
+    let others = view.hosts.iter().filter(|(name, _)| *name != host).filter_map(|(_, told)| told.as_ref().ok());
+    let serving: Vec<_> = others.filter(|member| member.read.is_ok()).collect();
+    let Some(one) = serving.first() else { return Ok(()) };
+    let voters = one.members.iter().filter(|entry| !entry.learner).count();
+    if serving.len() >= quorum(voters) {
+        return Ok(());
+    }
+    Err(format!(
+        "{host} does not serve, but the cluster may need its vote: only {} of {voters} members are known to serve; bring another member back first",
+        serving.len()
+    ))
 }
 
 #[cfg(test)]
@@ -60,6 +76,25 @@ mod tests {
             (host, told)
         });
         ClusterView { hosts: hosts.collect(), ..ClusterView::default() }
+    }
+
+    #[test]
+    fn a_member_that_does_not_serve_is_kept_while_its_vote_may_be_needed() {
+        let mut view = view(1, Some("h3"));
+        let entry = |id| crate::etcd::MemberEntry {
+            id,
+            name: String::new(),
+            peer_urls: vec![],
+            client_urls: vec![],
+            learner: false,
+        };
+        view.hosts.values_mut().flatten().for_each(|member| member.members = (1..=3).map(entry).collect());
+        assert_eq!(may_mend(&view, "h3"), Ok(()));
+        view.hosts.insert("h2".to_owned(), Err("refused".to_owned()));
+        assert!(may_mend(&view, "h3").unwrap_err().contains("only 1 of 3"));
+        // No quorum is left that a restart could cost.
+        view.hosts.insert("h1".to_owned(), Err("no leader".to_owned()));
+        assert_eq!(may_mend(&view, "h3"), Ok(()));
     }
 
     #[test]

@@ -92,6 +92,9 @@ pub const GATEWAY_IS_AN_OPTION: Since = Since::minor(3, 4);
 pub const MOVES_LEADERSHIP: Since = Since::minor(3, 3);
 /// A new member can be a learner, which has no vote until it has caught up (etcd CHANGELOG-3.4).
 pub const LEARNERS: Since = Since::minor(3, 4);
+/// A member can be added while others are down, if those that serve are a quorum of the larger cluster (`mayAddMember` in etcd
+/// server/etcdserver/server.go; etcd-io/etcd pull request 21669).
+pub const ADDS_WITH_A_QUORUM: Since = Since::minor(3, 7).patches(&[(3, 5, 30), (3, 6, 11)]);
 /// The v2 API is served only with `enable-v2` (etcd CHANGELOG-3.4).
 pub const V2_API_ON_REQUEST: Since = Since::minor(3, 4).until(3, 6);
 /// There is no v2 API (etcd CHANGELOG-3.6).

@@ -14,7 +14,7 @@ use crate::members::{killed_at_each_act, while_clients_write, wipe};
 use crate::{TURNS, all_said, run};
 
 /// Makes an authority of its own name in the folder.
-fn authority(folder: &Path, name: &str) {
+pub(crate) fn authority(folder: &Path, name: &str) {
     let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap();
     let mut params = CertificateParams::default();
     params.distinguished_name.push(DnType::CommonName, name);
@@ -24,7 +24,7 @@ fn authority(folder: &Path, name: &str) {
 }
 
 /// Issues a certificate for each member, as an administrator's authority would, which ends in December of the last year.
-fn issue(lab: &Lab, authority: &Path, folder: &Path, last_year: i32) {
+pub(crate) fn issue(lab: &Lab, authority: &Path, folder: &Path, last_year: i32) {
     let text = |name: &str| fs::read_to_string(authority.join(name)).unwrap();
     let issuer = Issuer::from_ca_cert_pem(&text("ca.crt"), KeyPair::from_pem(&text("ca.key")).unwrap()).unwrap();
     for host in lab.members() {

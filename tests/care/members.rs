@@ -16,7 +16,7 @@ const WRITES: u64 = 100;
 const SOME: Duration = Duration::from_secs(120);
 
 /// Returns the name of the member that leads, which is also that of its host.
-fn leader(lab: &Lab) -> String {
+pub(crate) fn leader(lab: &Lab) -> String {
     let all = lab.status();
     all.into_iter().find(|member| member.role.as_deref() == Some("leader")).expect("a leader").host
 }

@@ -46,14 +46,14 @@ fn book(tasks: &str) -> String {
 }
 
 /// Runs a user's own playbook.
-fn own(lab: &Lab, playbook: &str, arguments: &[&str]) -> Ran {
+pub(crate) fn own(lab: &Lab, playbook: &str, arguments: &[&str]) -> Ran {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("own.yml");
     std::fs::write(&file, playbook).unwrap();
     run(lab, file.to_str().unwrap(), arguments)
 }
 
-fn exec(lab: &Lab, state: &Path, command: &[&str]) -> Quorate {
+pub(crate) fn exec(lab: &Lab, state: &Path, command: &[&str]) -> Quorate {
     let exec = Quorate::new(lab, &["exec", "etcd"]).hosts(&lab.inventory(), &lab.ssh_config()).state(state);
     exec.arg("--").args(command)
 }

@@ -101,15 +101,15 @@ refusals! {
         Change::Fault(Fault::StopEtcd, "etcd2"),
         &["etcd2: etcd.service has no running process: it is inactive (dead)"],
     );
-    files_of_variables_that_only_the_next_start_would_look_for: hosts(
+    a_pattern_of_environment_files_that_matches_none: hosts(
         script(
             "etcd2",
             "mkdir /etc/systemd/system/etcd.service.d && \
-             printf '[Service]\\nEnvironmentFile=-/etc/etcd/*.env\\n' >/etc/systemd/system/etcd.service.d/a.conf && \
+             printf '[Service]\\nEnvironmentFile=/etc/etcd/*.env\\n' >/etc/systemd/system/etcd.service.d/a.conf && \
              systemctl daemon-reload",
             "rm -r /etc/systemd/system/etcd.service.d; systemctl daemon-reload",
         ),
-        &["etcd2: etcd.service reads variables from /etc/etcd/*.env, a pattern"],
+        &["etcd2: no file matches EnvironmentFile=/etc/etcd/*.env, so the unit would not start"],
     );
     no_room_to_stage: hosts(
         Change::Fault(Fault::FillDisk(Disk::System), "etcd3"),

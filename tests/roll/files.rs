@@ -95,8 +95,8 @@ fn files_are_swapped_and_rolled_back_with_the_program() {
     refused(&lab, &kind, &["would be Type=notify"]);
     let user = item(&format!("{FOLDER}/a.conf"), "[Service]\nUser=root");
     refused(&lab, &user, &["the new files change User"]);
-    let unclear = item(&format!("{FOLDER}/a.conf"), "[Service]\nEnvironment=ETCD_NAME=%m");
-    refused(&lab, &unclear, &["a.conf: Environment=ETCD_NAME=%m: the specifier %m, which only systemd knows"]);
+    let unclear = item(&format!("{FOLDER}/a.conf"), "[Service]\nEnvironment=ETCD_NAME=%z");
+    refused(&lab, &unclear, &["a.conf: Environment=ETCD_NAME=%z: the specifier %z is unknown"]);
     let named = item(&format!("{FOLDER}/a.conf"), "[Service]\nEnvironment=ETCD_NAME=%p-%H\nEnvironmentFile=");
     refused(&lab, &named, &["would start with another name", "found    `etcd-etcd1`"]);
     refused(&lab, &item("/etc/hosts", "x"), &["/etc/hosts is not a file that the unit reads", ENVIRONMENT, FOLDER]);

@@ -32,19 +32,10 @@ fn installs_the_minimum_patch_first_or_refuses_without_it() {
     let only_target = binaries::folder("3.6.16").unwrap();
     refused(&lab, "3.6.16", &only_target, &["3.5, at least 3.5.32", "bring removed members back in 3.6"]);
 
-    // Members take snapshots on the route, through quorate's own drop-in. Quorate
-    // could not judge a unit with that drop-in if it did not understand the unit.
-    let drop_in = "/etc/systemd/system/etcd.service.d/10-site.conf";
-    let unclear = [
-        ("Environment=SITE=%m", "the specifier %m, which only systemd knows"),
-        ("EnvironmentFile=-/etc/default/etcd.*", "expected one absolute path without a pattern"),
-    ];
-    for (line, words) in unclear {
-        let write = format!("mkdir -p $(dirname {drop_in}) && printf '[Service]\\n%s\\n' '{line}' >{drop_in}");
-        said(&lab, "etcd2", &format!("{write} && systemctl daemon-reload"));
-        refused(&lab, "3.6.16", &lab.releases(), &[&format!("etcd2: {drop_in}: "), words]);
-    }
-    said(&lab, "etcd2", &format!("rm -r $(dirname {drop_in}) && systemctl daemon-reload"));
+    // Members take snapshots on the route, through quorate's own drop-in. That works beside specifiers and patterns.
+    let site = "d=/etc/systemd/system/etcd.service.d; mkdir -p $d && \
+        printf '%s\\n' '[Service]' Environment=SITE=%m 'EnvironmentFile=-/etc/default/etcd.*' >$d/10-site.conf && systemctl daemon-reload";
+    said(&lab, "etcd2", site);
 
     let state = tempfile::tempdir().unwrap();
     let ran = roll(&lab, state.path(), "3.6.16", &lab.releases()).run();

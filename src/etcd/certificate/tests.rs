@@ -108,3 +108,9 @@ fn peer_certificates_are_read() {
     // Without extendedKeyUsage a certificate is valid for every use.
     assert!(one(NAMED).for_clients && one(ALSO_BY_ADDRESS).for_clients);
 }
+
+#[test]
+fn a_star_stands_for_one_label() {
+    assert!(covers("a.example.org", "A.example.org") && covers("*.example.org", "a.example.org"));
+    assert!(!covers("*.example.org", "a.b.example.org") && !covers("*.example.org", "example.org"));
+}

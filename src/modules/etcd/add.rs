@@ -1,21 +1,23 @@
 //! `etcd_add`: adds a member to the cluster's list before its first start, and gives it a vote once it has caught up.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use serde_json::{Map, Value, json};
 
-use crate::etcd::{self, Api, ClusterView, MemberEntry, MemberView, initial_cluster, since};
+use crate::etcd::{self, Api, ClusterView, MemberEntry, MemberView, Side, initial_cluster, since};
 use crate::events::{Fault, Kind};
 use crate::modules::row::{Argument, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Probe, RemotePath, Tls};
 use crate::transport::BoxFuture;
 
+use super::checks::peer_names::ALLOW;
 use super::cluster::at_work;
 use super::cluster::survey::{PAUSE, Survey, survey};
 use super::host::certificates::path_of;
-use super::host::facts::{Facts, PEM_CAP, unit_name};
+use super::host::facts::{Facts, PEM_CAP};
+use super::host::unit::unit_on;
 use super::install::{AUTHORITY, CERTIFICATE};
 use super::{ACCEPT_DOWNTIME, LOCK, UNIT};
 
@@ -38,7 +40,8 @@ pub(crate) const ROW: Row = Row {
     ],
     returns: &[(
         "ansible_facts.etcd_added",
-        "`initial_cluster`, which the new member needs for its first start; `version` of the others; `endpoints` for clients",
+        "`initial_cluster`, which the new member needs for its first start; `version` of the others; `endpoints` for clients; \
+         `options` that it takes over from the others; the hosts that are `serving`, and the other members that are `down`",
     )],
     facts: &["etcd_added"],
     module: Some(&EtcdAdd),
@@ -64,37 +67,50 @@ impl Module for EtcdAdd {
     }
 }
 
-/// A member that serves, and what it says of the cluster.
+/// A member that serves, the leader if possible, and what it says of the cluster.
 struct Told<'s> {
     facts: &'s Facts,
     members: Vec<MemberEntry>,
     /// The IDs of the members that serve.
     serving: BTreeSet<u64>,
+    /// Their hosts.
+    hosts: Vec<String>,
     version: etcd::VersionAnswer,
 }
 
-/// Whether all voters serve, but for as many as are `gone`.
-fn all_serve(view: &ClusterView, gone: usize) -> bool {
+/// Whether another look is unnecessary. The first check waits for all voters, except one that is replaced; later ones only for as many as etcd needs.
+fn is_settled(call: &Call<'_>, view: &ClusterView) -> bool {
     let serving: Vec<&MemberView> = view.hosts.values().flatten().filter(|member| member.read.is_ok()).collect();
-    let voters = |one: &&MemberView| one.members.iter().filter(|entry| !entry.learner).count();
-    serving.first().is_some_and(|one| serving.len() + gone >= voters(one))
+    let Some(one) = serving.first() else { return false };
+    let voters = one.members.iter().filter(|entry| !entry.learner).count();
+    let voters = voters.saturating_sub(usize::from(call.text("instead_of").is_some()));
+    match call.text("phase") {
+        Some("check") => serving.len() >= voters,
+        _ => etcd::may_add(&one.version.server, serving.len(), voters, true).is_ok(),
+    }
 }
 
 /// Returns the answer of the members that serve; all of them must agree.
 async fn told<'s>(call: &Call<'_>, survey: &'s Survey) -> Result<Told<'s>, Failure> {
-    let view = survey.look_until(|view| all_serve(view, usize::from(call.text("instead_of").is_some()))).await;
+    let view = survey.look_until(|view| is_settled(call, view)).await;
     let answers = view.hosts.iter().filter_map(|(host, told)| Some((host, told.as_ref().ok()?)));
     let serving: Vec<_> = answers.filter(|(_, member)| member.read.is_ok()).collect();
-    let Some((host, first)) = serving.first() else {
-        return Err(refused(
-            call.host,
-            "no member of a cluster answers reads through raft on the other hosts of the play",
-        ));
+    // Before 3.5.28 and 3.6.6, a follower passes a promotion on to the leader without the login, and the leader refuses it.
+    let leader = serving.iter().find(|(_, member)| member.leader == Some(member.id));
+    let Some((host, first)) = leader.or(serving.first()) else {
+        let others = view.hosts.iter().filter(|(host, _)| *host != call.host);
+        let why: String =
+            others.filter_map(|(host, told)| Some(format!("\n{host}: {}", told.as_ref().err()?))).collect();
+        let what = format!("no member of a cluster answers reads through raft on the other hosts of the play{why}");
+        return Err(refused(call.host, what));
     };
     if let Some((other, _)) =
         serving.iter().find(|(_, other)| (other.cluster, &other.members) != (first.cluster, &first.members))
     {
-        return Err(refused(call.host, format!("{host} and {other} report different clusters or member lists")));
+        return Err(refused(
+            call.host,
+            format!("{host} and {other} report different clusters or member lists; run again when they agree"),
+        ));
     }
     let Some(Ok(facts)) = survey.facts.get(*host) else {
         return Err(refused(call.host, format!("{host} is not a host of the play")));
@@ -103,6 +119,7 @@ async fn told<'s>(call: &Call<'_>, survey: &'s Survey) -> Result<Told<'s>, Failu
         facts,
         members: first.members.clone(),
         serving: serving.iter().map(|(_, member)| member.id).collect(),
+        hosts: serving.iter().map(|(host, _)| (*host).clone()).collect(),
         version: first.version.clone(),
     })
 }
@@ -131,6 +148,11 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
         let what = format!("member {:x} was added before and has never started: start or remove it first", unborn.id);
         return Err(refused(call.host, what));
     }
+    for name in down(&told, &others).iter().filter(|_| phase == "check") {
+        (call.say)(Kind::Warning {
+            text: format!("{name} does not serve, or the run leaves out its host; it is not backed up or updated"),
+        })?;
+    }
     let done = |changed: bool| {
         let mut result = fact(&told, &others, name, &urls);
         if let Some(fact) = result.get_mut("ansible_facts").and_then(|facts| facts.get_mut("etcd_added")) {
@@ -143,7 +165,9 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
         return Ok(done(false));
     }
     same_scheme(call, &others, &urls)?;
-    keeps_quorum(call, &told, gone, learner)?;
+    let voters = others.iter().filter(|entry| !entry.learner).count();
+    etcd::may_add(&told.version.server, told.serving.len(), voters, call.flag("accept_downtime"))
+        .map_err(|why| refused(call.host, why))?;
     // Before the host is set up, it may still have other certificates; a check run does not set it up.
     if phase != "check" && call.change.is_some() && urls.iter().any(|url| url.starts_with("https:")) {
         accept_each_other(call, &survey).await?;
@@ -184,9 +208,9 @@ fn same_scheme(call: &Call<'_>, others: &[MemberEntry], urls: &[String]) -> Resu
         return Ok(());
     }
     let advice = if theirs {
-        "the other members use TLS: `etcd_certificates` is missing"
+        "the other members use TLS: `etcd_certificates` is missing; if they make their own certificates, set `peer-auto-tls: true` in `etcd_options`"
     } else {
-        "the other members do not use TLS"
+        "the other members do not use TLS: leave out `etcd_certificates`"
     };
     Err(refused(call.host, advice))
 }
@@ -217,6 +241,17 @@ async fn accept_each_other(call: &Call<'_>, survey: &Survey) -> Result<(), Failu
         None => Ok(None),
     };
     let [authority, certificate] = [AUTHORITY, CERTIFICATE].map(RemotePath::from_absolute);
+    // With `peer-auto-tls`, members verify no certificates.
+    if survey.facts.values().flatten().all(|facts| facts.flags.peer_tls().0.is_none()) {
+        let has_own = match &certificate {
+            Some(path) => call.probe.stat(path, true).await?.is_some(),
+            None => false,
+        };
+        let what = format!(
+            "the other members make their own certificates: remove {CERTIFICATE}, and use `peer-auto-tls: true` in `etcd_options` in place of `etcd_certificates`"
+        );
+        return if has_own { Err(refused(call.host, what)) } else { Ok(()) };
+    }
     let (authority, certificate) = (read(&call.probe, authority).await?, read(&call.probe, certificate).await?);
     for (host, facts) in survey.facts.iter().filter(|(host, _)| *host != call.host) {
         let Ok(facts) = facts else { continue };
@@ -228,6 +263,12 @@ async fn accept_each_other(call: &Call<'_>, survey: &Survey) -> Result<(), Failu
             (Some(authority), Some(certificate)) => Tls::takes_client(authority, certificate),
             _ => true,
         };
+        if let Some(why) = certificate.as_ref().and_then(|pem| facts.flags.rejects(Side::Peers, pem)) {
+            return Err(refused(
+                call.host,
+                format!("{host} would reject the new member's certificate: {why}\n{ALLOW}"),
+            ));
+        }
         if !accepts(&theirs, &certificate) || !accepts(&authority, &shown) {
             let what = format!(
                 "{host} and the new member would reject each other's certificates: `etcd_certificates` must come from the cluster's own authority"
@@ -238,22 +279,9 @@ async fn accept_each_other(call: &Call<'_>, survey: &Survey) -> Result<(), Failu
     Ok(())
 }
 
-/// Checks that all voters serve, as etcd itself demands (`mayAddMember` in server/etcdserver/server.go of v3.5.35), and that they are still a quorum when
-/// the new one counts and does not serve yet. A learner does not count.
-fn keeps_quorum(call: &Call<'_>, told: &Told<'_>, gone: Option<u64>, learner: bool) -> Result<(), Failure> {
-    let voters = told.members.iter().filter(|entry| !entry.learner && Some(entry.id) != gone).count();
-    let needed = etcd::quorum(if learner { voters } else { voters + 1 });
-    let serving = told.serving.len();
-    if serving == voters && (serving >= needed || call.flag("accept_downtime")) {
-        return Ok(());
-    }
-    let what = match serving == voters {
-        true => {
-            "the cluster would not serve until the new member has started; `accept_downtime` allows that".to_owned()
-        }
-        false => format!("only {serving} of {voters} members serve; restore or remove the others first"),
-    };
-    Err(refused(call.host, what))
+/// Returns the names of those of these members that are not known to serve.
+fn down<'m>(told: &Told<'_>, members: &'m [MemberEntry]) -> Vec<&'m str> {
+    members.iter().filter(|entry| !told.serving.contains(&entry.id)).map(|entry| entry.name.as_str()).collect()
 }
 
 fn fact(told: &Told<'_>, others: &[MemberEntry], name: &str, urls: &[String]) -> Map<String, Value> {
@@ -262,6 +290,9 @@ fn fact(told: &Told<'_>, others: &[MemberEntry], name: &str, urls: &[String]) ->
         "initial_cluster": initial_cluster(others, name, urls),
         "version": told.version.server.to_string(),
         "endpoints": clients.collect::<Vec<_>>(),
+        "options": told.facts.flags.allowed_names(Side::Peers).into_iter().collect::<BTreeMap<_, _>>(),
+        "serving": told.hosts,
+        "down": down(told, others),
     });
     Map::from_iter([("ansible_facts".to_owned(), json!({ "etcd_added": fact }))])
 }
@@ -275,7 +306,7 @@ async fn vote(call: &Call<'_>) -> Result<Outcome, Failure> {
         (call.say)(Kind::ActPlanned { host, act })?;
         return Ok(Outcome { changed: true, ..Outcome::default() });
     }
-    let survey = survey(call.fleet, super::unit_of(call), None).await;
+    let mut survey = survey(call.fleet, super::unit_of(call), None).await;
     let (mut changed, mut said) = (false, String::new());
     loop {
         let reason = match told(call, &survey).await {
@@ -283,7 +314,7 @@ async fn vote(call: &Call<'_>) -> Result<Outcome, Failure> {
                 None => return Err(refused(call.host, format!("{name} is not in the member list"))),
                 Some(entry) if entry.name.is_empty() => {
                     if begun.elapsed() >= STARTS && keeps_failing(call).await? {
-                        let unit = unit_name(super::unit_of(call));
+                        let unit = unit_on(call.fleet, &call.probe, super::unit_of(call)).await?;
                         let text = format!(
                             "{}: {unit} does not start: see `journalctl -u {unit}` there\nthe cluster runs without {name}\n\
                              next: correct the cause and run again, or take it off the member list: \
@@ -293,6 +324,12 @@ async fn vote(call: &Call<'_>) -> Result<Outcome, Failure> {
                         return Err(Failure::new(Fault::Failed, text));
                     }
                     "it has not started yet".to_owned()
+                }
+                // While another member is down, no check of the whole cluster follows.
+                Some(entry)
+                    if !entry.learner && !told.serving.contains(&entry.id) && down(&told, &told.members).len() > 1 =>
+                {
+                    "it does not answer reads through raft yet".to_owned()
                 }
                 Some(entry) if !entry.learner => {
                     let others = told.members.clone();
@@ -316,12 +353,13 @@ async fn vote(call: &Call<'_>) -> Result<Outcome, Failure> {
             (call.say)(Kind::Progress { host, act, text: reason, done: None, total: None })?;
         }
         tokio::time::sleep(PAUSE).await;
+        survey.gather_missing(call.fleet, super::unit_of(call)).await;
     }
 }
 
 /// Whether systemd starts the unit again and again.
 async fn keeps_failing(call: &Call<'_>) -> Result<bool, Failure> {
-    let state = call.probe.unit(&unit_name(super::unit_of(call))).await?;
+    let state = call.probe.unit(&unit_on(call.fleet, &call.probe, super::unit_of(call)).await?).await?;
     Ok(state.active_state() == "failed" || state.sub_state() == "auto-restart")
 }
 

@@ -2,12 +2,13 @@
 
 mod asking;
 pub(crate) mod certificate;
+mod grpc;
 pub(crate) mod lock;
 pub(crate) mod login;
 mod v2;
 mod view;
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use secrecy::SecretString;
 use serde_json::json;
@@ -50,6 +51,7 @@ pub(super) struct Client {
     name: Option<String>,
     /// The login to use if the member requires one.
     login: Login,
+    needs_grpc: bool,
 }
 
 /// The authority behind a member's client port, and the certificate and key that it accepts.
@@ -62,6 +64,8 @@ pub(super) struct ClientTls {
     pub(super) names: Vec<String>,
     /// The certificate and key that quorate shows, in PEM.
     pub(super) own: Option<(Vec<u8>, SecretString)>,
+    /// Whether the member rejects the connection from its own gateway.
+    pub(super) needs_grpc: bool,
 }
 
 /// The reason why a member has not answered.
@@ -161,7 +165,8 @@ impl Client {
         let (address, port) = place(rest)?;
         // Query a member that listens on all addresses through the host's loopback address.
         let address = if matches!(address, "0.0.0.0" | "::" | "") { "127.0.0.1" } else { address };
-        let tls = tls.map(|ClientTls { ca_pem, server_pem, names, own }| {
+        let needs_grpc = tls.as_ref().is_some_and(|tls| tls.needs_grpc);
+        let tls = tls.map(|ClientTls { ca_pem, server_pem, names, own, .. }| {
             let (cert_pem, key_pem) = own.unzip();
             // Other clients use the advertised name and check it; the certificate may or may not contain the listening address.
             let server_names = names.into_iter().chain([address.to_owned()]).collect();
@@ -169,7 +174,16 @@ impl Client {
         });
         let tls = if scheme == Scheme::Https { tls } else { None };
         let port = port.parse().ok()?;
-        Some(Self { probe: probe.clone(), scheme, address: address.to_owned(), port, tls, name: None, login })
+        Some(Self {
+            probe: probe.clone(),
+            scheme,
+            address: address.to_owned(),
+            port,
+            tls,
+            name: None,
+            login,
+            needs_grpc,
+        })
     }
 
     /// Returns a client for another member of the cluster, through this member's host, with the same certificates and the same user. `None` if that
@@ -194,6 +208,7 @@ impl Client {
             tls,
             name: None,
             login: self.login.clone(),
+            needs_grpc: self.needs_grpc,
         })
     }
 
@@ -239,10 +254,10 @@ impl Client {
         self.login.asked(&self.member())
     }
 
-    /// Whether the certificate that quorate shows the member has a common name.
+    /// Whether the certificate that quorate shows the gateway has a common name.
     pub(super) fn shows_common_name(&self) -> bool {
         let shown = self.tls.as_ref().and_then(|tls| etcd::certificates(tls.cert_pem.as_ref()?).ok());
-        shown.is_some_and(|chain| chain.first().is_some_and(|own| own.common_name.is_some()))
+        !self.needs_grpc && shown.is_some_and(|chain| chain.first().is_some_and(|own| own.common_name.is_some()))
     }
 
     /// Whether a member that requires client certificates can accept the one that quorate shows.
@@ -288,7 +303,16 @@ impl Client {
         path: &str,
         body: &serde_json::Value,
     ) -> Result<HttpResponse, ClientError> {
-        self.json(method, path, body, CHANGE).await
+        let started = Instant::now();
+        loop {
+            let answer = self.json(method, path, body, CHANGE).await?;
+            // A member refuses changes until it has been connected to the others for 5 s, as after a restart.
+            let is_early = answer.status >= 500 && String::from_utf8_lossy(&answer.body).contains("unhealthy cluster");
+            if !is_early || started.elapsed() > CHANGE {
+                return Ok(answer);
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
     }
 
     async fn json(

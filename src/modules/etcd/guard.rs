@@ -3,6 +3,7 @@
 mod any_task;
 mod clusters;
 mod gate_rule;
+mod mending;
 mod shared_lock;
 
 use crate::etcd::{self, Alarm, ClusterView, Rank};
@@ -14,6 +15,8 @@ use crate::modules::guard::{AnyTask, Ask, Choice, Guard};
 use crate::modules::{Failure, Fleet};
 use crate::playbook::TaskOrder;
 use crate::transport::BoxFuture;
+
+pub(super) use any_task::back;
 
 use super::cluster::at_work;
 use super::cluster::survey::{PAUSE, Patience, Survey, fault_of, may_stop_from_now, survey};
@@ -32,13 +35,20 @@ impl Guard for EtcdGuard {
         Some(self)
     }
 
+    fn next_to_mend<'a>(
+        &'a self,
+        ask: Ask<'a>,
+        modules: &'a [&'a str],
+    ) -> BoxFuture<'a, Result<Option<Choice>, Failure>> {
+        Box::pin(async move { mending::in_rolling_play(&ask, &unit(ask.fleet), modules).await })
+    }
+
     fn next<'a>(&'a self, ask: Ask<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
         Box::pin(async move {
-            let unit = variable(ask.fleet, "etcd_unit").and_then(|v| v.as_str().map(str::to_owned));
+            let unit = &unit(ask.fleet);
             let accept = is_true(variable(ask.fleet, "accept_downtime").as_ref());
             let past = accepted_alarm(variable(ask.fleet, "etcd_accept_alarm").as_ref())?;
-            at_work::wait_everywhere(ask.fleet, unit.as_deref().unwrap_or("etcd"), ask.say).await?;
-            let unit = unit.as_deref().unwrap_or("etcd");
+            at_work::wait_everywhere(ask.fleet, unit, ask.say).await?;
             let survey = survey(ask.fleet, unit, None).await;
             let mut survey = if past { survey.past_no_space() } else { survey };
             let (mut patience, mut said) = (Patience::new(), String::new());
@@ -64,6 +74,11 @@ impl Guard for EtcdGuard {
             }
         })
     }
+}
+
+/// Returns the unit of one host, which stands for each host's own.
+fn unit(fleet: &dyn Fleet) -> String {
+    variable(fleet, "etcd_unit").as_ref().and_then(serde_json::Value::as_str).unwrap_or("etcd").to_owned()
 }
 
 /// Returns a variable from the first host that has it, because the guard decides for a cluster and not for one host.
@@ -112,7 +127,7 @@ async fn look(
             warn(ask.fleet, later, ask.say)?;
             (Verdict { may: true, reason: leave(&view, host, rank) }, false)
         }
-        Err(reason) => (Verdict { may: false, reason: reason.to_string() }, reason.may_pass()),
+        Err(reason) => (Verdict { may: false, reason: reason.with_remedy() }, reason.may_pass()),
     };
     Ok((Choice { host: host.to_owned(), verdict, fault }, patience.is_over(&view, may_pass)))
 }

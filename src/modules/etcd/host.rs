@@ -11,4 +11,5 @@ pub(crate) mod next_start;
 pub(crate) mod program;
 pub(crate) mod seen;
 pub(crate) mod tool;
+pub(crate) mod unit;
 pub(crate) mod wanted;

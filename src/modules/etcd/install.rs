@@ -15,10 +15,11 @@ use crate::transport::BoxFuture;
 
 use super::host::facts::machine;
 use super::host::tool::programs;
+use super::host::unit::{remember, unit_name};
 use super::release::versions::version_argument;
 use super::release::{self, Binary, Origin, take};
 use super::stage::is_there;
-use super::{BINARY, BINARY_SHA256, ORIGIN, RELEASES, VERSION};
+use super::{BINARY, BINARY_SHA256, ORIGIN, RELEASES, UNIT, VERSION};
 
 mod certificates;
 
@@ -32,6 +33,7 @@ pub(crate) const ROW: Row = Row {
         RELEASES,
         BINARY,
         BINARY_SHA256,
+        UNIT,
         Argument::new(
             "options",
             Shape::Mapping,
@@ -53,7 +55,7 @@ pub(crate) const ROW: Row = Row {
 
 const PROGRAMS: &str = "/usr/local/bin";
 const OPTIONS: &str = "/etc/default/etcd";
-const UNIT_FILE: &str = "/etc/systemd/system/etcd.service";
+const UNITS: &str = "/etc/systemd/system";
 const DATA: &str = "/var/lib/etcd";
 /// The system user that etcd runs as.
 const USER: &str = "etcd";
@@ -121,9 +123,14 @@ async fn install(call: &Call<'_>) -> Result<Outcome, Failure> {
     if let Some(arch) = etcd::wants_arch(&machine, &version) {
         options.insert("unsupported-arch".to_owned(), arch.to_owned());
     }
+    let unit = unit_name(super::unit_of(call));
+    if unit.contains('/') {
+        return Err(Failure::new(Fault::Input, format!("unit: `{unit}` is not a valid unit name")));
+    }
+    remember(call.fleet, call.host, &unit);
     let mut files = vec![
         File::new(OPTIONS, environment(&options), "root", 0o644),
-        File::new(UNIT_FILE, unit_text(&version), "root", 0o644),
+        File::new(&format!("{UNITS}/{unit}"), unit_text(&version), "root", 0o644),
     ];
     files.extend(certificates.map(Certificates::files).unwrap_or_default());
     let mut missing = Vec::new();
@@ -132,7 +139,7 @@ async fn install(call: &Call<'_>) -> Result<Outcome, Failure> {
             missing.push(file);
         }
     }
-    let result = Map::from_iter([("unit".to_owned(), json!("etcd.service")), ("data_dir".to_owned(), json!(data))]);
+    let result = Map::from_iter([("unit".to_owned(), json!(unit)), ("data_dir".to_owned(), json!(data))]);
     // If all files are as they are to be, an earlier run has done this, and the member may run already.
     if !missing.is_empty() {
         must_be_empty(call, &data).await?;

@@ -14,6 +14,7 @@ use super::backup;
 use super::checks::auth_hop::{self, ACCEPT_AUTH_HOP};
 use super::checks::companions;
 use super::checks::outlook;
+use super::checks::peer_names;
 use super::checks::room;
 use super::cluster::at_work;
 use super::cluster::quorum;
@@ -120,6 +121,7 @@ async fn preflight(call: &Call<'_>) -> Result<Outcome, Failure> {
     }
     let survey = joint_survey(call.fleet, unit).await;
     let view = whole_cluster(call, &survey, &target).await?;
+    peer_names::are_allowed(&survey, &facts, &next).await?;
     // One answer covers the whole cluster.
     if call.fleet.hosts().first().is_some_and(|host| host == call.host) {
         same_data(&survey).await.map_err(|reason| refused(call.host, reason))?.say(call)?;

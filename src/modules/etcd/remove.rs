@@ -13,9 +13,10 @@ use crate::transport::BoxFuture;
 
 use super::cluster::at_work;
 use super::cluster::survey::{PAUSE, Survey, survey};
-use super::host::facts::{Facts, unit_name};
+use super::host::facts::Facts;
 use super::host::next_start::next_command;
 use super::host::seen::Seen;
+use super::host::unit::unit_on;
 use super::{LOCK, UNIT};
 
 /// The row of `etcd_remove` in the table of modules.
@@ -104,7 +105,7 @@ fn serving_now(view: &ClusterView, host: &str) -> bool {
 
 /// Stops and disables the unit of a member that has left its cluster. The guard is not asked, since the member has no vote any more.
 async fn stop(call: &Call<'_>) -> Result<Outcome, Failure> {
-    let (unit, begun) = (unit_name(super::unit_of(call)), Instant::now());
+    let (unit, begun) = (unit_on(call.fleet, &call.probe, super::unit_of(call)).await?, Instant::now());
     let state = call.probe.unit(&unit).await?;
     let runs = !matches!(state.active_state(), "inactive" | "failed");
     let enabled = state.unit_file_state() == "enabled";
@@ -223,9 +224,9 @@ async fn settled(call: &Call<'_>, survey: &Survey, removal: &Removal) -> Result<
 
 /// Returns the host whose unit would start a member of that name, for members that do not answer.
 async fn host_called(call: &Call<'_>, unit: &str, name: &str) -> Option<String> {
-    let unit = unit_name(unit);
     for host in call.fleet.hosts() {
         let Ok(probe) = call.fleet.probe(&host).await else { continue };
+        let Ok(unit) = unit_on(call.fleet, &probe, unit).await else { continue };
         let Ok(state) = probe.unit(&unit).await else { continue };
         let command = next_command((&probe, &Seen::default()), &unit, &state).await;
         if command.is_ok_and(|(argv, environment)| etcd::Flags::from_process(&argv, &environment).name() == name) {

@@ -13,8 +13,9 @@ use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Attributes, Change, GateOrder, RemotePath, Tls, UnitAction};
 use crate::transport::BoxFuture;
 
+use super::checks::peer_names::ALLOW;
 use super::cluster::at_work;
-use super::cluster::survey::{may_stop_from_now, survey};
+use super::cluster::survey::{joint_survey, may_stop_from_now, survey};
 use super::host::facts::Facts;
 use super::host::issued::authority;
 use super::host::launch::newer;
@@ -113,6 +114,7 @@ async fn renew(call: &Call<'_>) -> Result<Outcome, Failure> {
         } else {
             others_agree(call, &found, round, folder).await?;
         }
+        names_are_allowed(call, &found).await?;
         if found.expired && found.restart && !call.flag("accept_downtime") {
             let what = "certificates that this member uses have expired, so no member could rejoin the others after a restart\n\
                         all members must restart at once, which takes the cluster down for some seconds: `--accept-downtime` allows that";
@@ -177,6 +179,17 @@ async fn look(call: &Call<'_>, round: Round, folder: &Path) -> Result<Found, Fai
     let expired = over
         || (slots.iter().filter(matters).any(is_newer) && facts.client.version().await.is_err_and(|error| error.tls()));
     Ok(Found { facts, slots, restart, expired })
+}
+
+/// Checks that no member rejects the new certificates for their names. A check afterwards would still see the old connections.
+async fn names_are_allowed(call: &Call<'_>, found: &Found) -> Result<(), Failure> {
+    for facts in joint_survey(call.fleet, super::unit_of(call)).await.facts.values().flatten() {
+        if let Some((slot, why)) = found.slots.iter().find_map(|slot| Some((slot, slot.rejected_by(&facts.flags)?))) {
+            let what = format!("{} would reject the new certificate for {}: {why}\n{ALLOW}", facts.host(), slot.path);
+            return Err(refused(call.host, what));
+        }
+    }
+    Ok(())
 }
 
 /// Checks that every member trusts what this one is about to show, or that every member already shows what this one will still trust.

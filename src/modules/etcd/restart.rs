@@ -1,5 +1,7 @@
 //! `etcd_restart`: restarts one member unchanged in one transaction on its host, and waits until the member has caught up.
 
+mod mend;
+
 use semver::Version;
 use serde_json::json;
 
@@ -11,13 +13,15 @@ use crate::remote::{Change, SURROUNDINGS, UnitAction};
 use crate::transport::BoxFuture;
 
 use super::checks::companions;
-use super::checks::room;
+use super::checks::{peer_names, room};
 use super::cluster::at_work;
-use super::cluster::survey::survey;
+use super::cluster::broken::Mending;
+use super::cluster::survey::{joint_survey, survey};
 use super::host::certificates;
 use super::host::facts::Facts;
 use super::host::installed::Installed;
-use super::host::next_start::{is_read, next_start, see};
+use super::host::next_start::{is_read, next_flags, next_start, see};
+use super::host::unit::unit_on;
 use super::member::{CATCH_UP_TIMEOUT, Roll, Times, outcome, transaction_name};
 use super::start::files::Files;
 use super::start::would_be::judge_unread;
@@ -48,6 +52,7 @@ pub(crate) const ROW: Row = Row {
         ("to", "the version now, which is the same"),
         ("down_ms", "how long the member did not answer"),
         ("reload", "whether systemd must first reload the unit's files"),
+        ("broken", "why the member did not serve, if so; such a member is restarted before the others"),
     ],
     needs_turn: NeedsTurn::Unless("phase", "check"),
     module: Some(&EtcdRestart),
@@ -71,6 +76,9 @@ impl Module for EtcdRestart {
 async fn restart(call: &Call<'_>) -> Result<Outcome, Failure> {
     let unit = super::unit_of(call).to_owned();
     at_work::wait(call, &unit).await?;
+    if let Some(outcome) = Box::pin(mend::if_broken(call, &unit_on(call.fleet, &call.probe, &unit).await?)).await? {
+        return Ok(outcome);
+    }
     let facts = Facts::gather(call.fleet, &call.probe, &unit).await?;
     let view = facts.awaited_view(call).await?;
     let version = view.version.server.clone();
@@ -93,6 +101,14 @@ async fn restart(call: &Call<'_>) -> Result<Outcome, Failure> {
     let times = Times::of(call, &facts).await?;
     if call.text("phase") == Some("check") {
         companions::tell(call, &facts).await?;
+        if !reload {
+            peer_names::are_allowed(
+                &joint_survey(call.fleet, &unit).await,
+                &facts,
+                &next_flags(&call.probe, &facts).await?,
+            )
+            .await?;
+        }
         return Ok(told(false, outcome(&view.name, &version, &version, None)));
     }
     let survey = survey(call.fleet, &unit, Some(&facts)).await;
@@ -101,6 +117,12 @@ async fn restart(call: &Call<'_>) -> Result<Outcome, Failure> {
         Some(change) => reread(call, change, &facts, &version).await?,
         None => facts,
     };
+    if call.change.is_some() {
+        peer_names::are_allowed(&survey, &facts, &next_flags(&call.probe, &facts).await?).await?;
+    } else if !call.fleet.kept().of::<Mending>().0.lock().is_empty() {
+        // A real run has brought the broken members back by now.
+        return Ok(told(true, outcome(&view.name, &version, &version, None)));
+    }
     // This comes before any file is placed on the host. The answer holds only for a moment, so the host asks for permission again right before the
     // stop.
     let seen = survey.still_may_stop(call.host, call.flag("accept_downtime")).await?;

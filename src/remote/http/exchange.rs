@@ -161,7 +161,7 @@ fn message(request: &HttpRequest) -> Result<Request<Full<Bytes>>, Fault> {
     Ok(message)
 }
 
-fn no_tunnel(error: ExecError) -> Fault {
+pub(super) fn no_tunnel(error: ExecError) -> Fault {
     let text = error.to_string();
     let kind = match error {
         ExecError::TunnelRefused { .. } => HttpErrorKind::Refused,
@@ -172,7 +172,7 @@ fn no_tunnel(error: ExecError) -> Fault {
 }
 
 /// Converts an error of the stream or of HTTP, with all of its causes in the text.
-fn seen(error: &(dyn Error + 'static)) -> Fault {
+pub(super) fn seen(error: &(dyn Error + 'static)) -> Fault {
     let causes: Vec<&(dyn Error + 'static)> = std::iter::successors(Some(error), |error| inner(*error)).collect();
     let mut text = causes.iter().map(ToString::to_string).collect::<Vec<_>>();
     text.dedup();

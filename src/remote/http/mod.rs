@@ -1,6 +1,7 @@
 //! Sends one HTTP request to a server on a host, through the session's tunnel: no client program is needed on the host.
 
 mod exchange;
+mod http2;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -9,11 +10,12 @@ mod trust;
 use std::fmt;
 use std::time::{Duration, Instant};
 
+use hyper::Version;
 use secrecy::SecretString;
 use tokio::io::AsyncWrite;
 
 use super::Probe;
-use crate::transport::ExecError;
+use crate::transport::{BoxFuture, ExecError};
 
 /// Whether a request uses TLS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -171,10 +173,19 @@ impl Probe {
     /// # Errors
     /// When there is no valid answer; see [`HttpErrorKind`].
     pub async fn http(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        self.http_by(request, Version::HTTP_11).await
+    }
+
+    /// Sends the request over HTTP/2 with TLS. Trailers follow the headers of the answer.
+    pub(crate) async fn http2(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        self.http_by(request, Version::HTTP_2).await
+    }
+
+    async fn http_by(&self, request: HttpRequest, version: Version) -> Result<HttpResponse, HttpError> {
         let (first, mut asked) = (Instant::now(), 0);
         loop {
             asked += 1;
-            let answer = self.http_once(request.clone()).await;
+            let answer = self.http_once(request.clone(), version).await;
             let Err(HttpError { kind: HttpErrorKind::Lost(lost), .. }) = &answer else { return answer };
             let may = request.question && self.host.repeats;
             if !may || !self.host.session().again(lost, asked, first).await {
@@ -194,8 +205,11 @@ impl Probe {
         answer.map_err(|fault| self.fault(fault, request))
     }
 
-    async fn http_once(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let asked = exchange::ask(self.host.session(), &request, None);
+    async fn http_once(&self, request: HttpRequest, version: Version) -> Result<HttpResponse, HttpError> {
+        let asked: BoxFuture<'_, _> = match version {
+            Version::HTTP_2 => Box::pin(http2::ask(self.host.session(), &request)),
+            _ => Box::pin(exchange::ask(self.host.session(), &request, None)),
+        };
         let answer = match tokio::time::timeout(request.deadline, asked).await {
             Ok(answer) => answer,
             Err(_) => {

@@ -44,6 +44,12 @@ impl Connector {
         Ok(Self { config: Arc::new(config), name })
     }
 
+    /// Asks the server for HTTP/2 in the handshake.
+    pub(super) fn for_http2(mut self) -> Self {
+        Arc::make_mut(&mut self.config).alpn_protocols = vec![b"h2".to_vec()];
+        self
+    }
+
     pub(super) async fn connect(self, tunnel: Box<dyn ByteStream>) -> io::Result<TlsStream<Box<dyn ByteStream>>> {
         tokio_rustls::TlsConnector::from(self.config).connect(self.name, tunnel).await
     }

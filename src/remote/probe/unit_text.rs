@@ -57,6 +57,8 @@ pub struct ServiceText {
     /// The number of files that were read.
     files: usize,
     starts: Vec<(Vec<String>, Vec<WordPlace>)>,
+    /// The positions of the shell's own words, if `starts` has the command inside its text.
+    shell_places: Option<Vec<WordPlace>>,
     environment: Vec<(String, String)>,
     environment_places: Vec<WordPlace>,
     environment_files: Vec<(RemotePath, bool)>,
@@ -130,9 +132,10 @@ impl ServiceText {
                 let (path, optional) = value.strip_prefix('-').map_or((value, false), |path| (path, true));
                 let path = self.specifiers.put_into(path)?;
                 self.specified |= value.replace("%%", "").contains('%');
-                let plain = !path.contains(['*', '?', '[', '\\', '"', '\'']) && !path.contains(char::is_whitespace);
+                let plain = !path.contains(['\\', '"', '\'']) && !path.contains(char::is_whitespace);
                 let path = RemotePath::from_absolute(&path).filter(|_| plain);
-                self.environment_files.push((path.ok_or("expected one absolute path without a pattern")?, optional));
+                self.environment_files
+                    .push((path.ok_or("expected one absolute path without quotes or blanks")?, optional));
             }
             "Type" => self.kind = Some(value.to_owned()).filter(|kind| !kind.is_empty()),
             _ if SURROUNDINGS.contains(&name) => {
@@ -180,7 +183,8 @@ impl ServiceText {
     /// That command as written there, with its quotes, variables and specifiers; `texts` are the texts that were read, in their order.
     #[must_use]
     pub fn command_in<'t>(&self, texts: &[&'t str]) -> Option<&'t str> {
-        let (first, last) = (self.command_places().first()?, self.command_places().last()?);
+        let places = self.shell_places.as_deref().unwrap_or(self.command_places());
+        let (first, last) = (places.first()?, places.last()?);
         texts.get(first.file)?.get(first.word.start..last.word.end)
     }
 
@@ -358,6 +362,7 @@ pub fn other_commands(text: &str) -> Vec<String> {
 }
 
 mod edit;
+mod shell;
 mod specifiers;
 #[cfg(test)]
 mod tests;

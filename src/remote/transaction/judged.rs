@@ -16,7 +16,8 @@ pub struct ReadAs {
 pub struct Judged {
     /// Its path, as the unit or its options specify it; links are followed.
     pub path: RemotePath,
-    /// Its content then: SHA-256 in hex, `none` if there was nothing, `other` if it was not a file.
+    /// Its content then: SHA-256 in hex, `none` if there was nothing, `other` if it was not a file. `pattern` means that the path is a pattern, which
+    /// must match only files that were assessed or are swapped.
     pub holds: String,
 }
 

@@ -229,7 +229,7 @@ as_judged() {
     [ -z "$found" ] || { why="systemd has variables with which $unit would start differently; remove them with systemctl unset-environment: $found"; return 1; }
     while IFS=$tab read -r path planned; do
         [ "$phase" = new ] && is_swapped "$path" && continue
-        same "$path" "$planned" "$(holds "$path")" || return 1
+        if [ "$planned" = pattern ]; then no_other "$path"; else same "$path" "$planned" "$(holds "$path")"; fi || return 1
     done <judged
     while IFS=$tab read -r target staged kept want before link; do
         # A tool beside the program does not affect its start.
@@ -238,6 +238,11 @@ as_judged() {
         elif [ "$want" = none ]; then same "$target" none "$(standing "$target")" || return 1
         else same "$target" "$want" "$(holds "$target")" || return 1; fi
     done <files
+}
+
+no_other() { # pattern
+    other=$(IFS=; for match in $1; do [ ! -e "$match" ] || cut -f1 judged files | grep -qxF -- "$match" || printf ' %s' "$match"; done)
+    [ -z "$other" ] || { why="$1 matches more files than when it was checked:$other"; return 1; }
 }
 
 same() { # path, expected, found

@@ -33,7 +33,7 @@ const SAVE: &str = concat!(
 umask 077
 tool=$1 file=$2 endpoint=$3 ca=$4 cert=$5 key=$6
 set -- --endpoints="$endpoint"
-[ -z "$ca" ] || set -- "$@" --cacert="$ca"
+case $ca in -) set -- "$@" --insecure-transport=false --insecure-skip-tls-verify ;; ?*) set -- "$@" --cacert="$ca" ;; esac
 [ -z "$cert" ] || set -- "$@" --cert="$cert" --key="$key"
 ETCDCTL_API=3 "$tool" "$@" snapshot save "$file" >&2 || exit 1
 size=$(stat -c %s "$file") || exit 1
@@ -110,7 +110,7 @@ pub(crate) async fn save(
         other => tool::of(call, change, of, other, &version, scratch).await?,
     };
     let file = scratch.join(FILE);
-    let endpoint = facts.flags.advertise_client_urls().into_iter().next().unwrap_or_default();
+    let endpoint = facts.tool_url();
     let (ca, cert, key) = facts.tool_tls();
     let text = |path: Option<&str>| path.filter(|_| endpoint.starts_with("https:")).unwrap_or_default().to_owned();
     let (ca, cert, key) = (text(ca), text(cert), text(key));

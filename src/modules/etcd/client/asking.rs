@@ -95,6 +95,10 @@ impl Client {
     }
 
     pub(super) async fn sent(&self, mut request: HttpRequest) -> Result<HttpResponse, ClientError> {
+        let call = GATEWAYS.iter().find_map(|prefix| request.path.strip_prefix(prefix)?.strip_prefix('/'));
+        if let Some(call) = call.filter(|_| self.needs_grpc && self.secure()).and_then(etcd::Rpc::of) {
+            return Box::pin(self.by_grpc(&call, request)).await;
+        }
         // Without this header, 3.2 over TLS denies calls with a good token, and its log names the member's own certificate as the user. The gateway
         // passes the header on, and 3.2 seems to use it to recognize the certificate as the gateway's (3.2.32 seen in the lab 2026-11-27).
         request.headers.push(("Accept".to_owned(), "*/*".to_owned()));

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 
 use crate::events::{Fault, Kind};
+use crate::modules::etcd::host::unit::unit_on;
 use crate::modules::{Call, Failure, Fleet, OnHost};
 use crate::remote::{Probe, Transaction};
 
@@ -23,7 +24,7 @@ const MARGIN: Duration = Duration::from_secs(60);
 /// # Errors
 /// The host does not answer, or the transaction does not finish.
 pub(crate) async fn wait(call: &Call<'_>, unit: &str) -> Result<(), Failure> {
-    ended(&call.probe, unit, call.say).await
+    ended(&call.probe, &unit_on(call.fleet, &call.probe, unit).await?, call.say).await
 }
 
 /// Waits for the transactions on all hosts of the play, so that no member is stopped while a late order of an earlier run takes another one down
@@ -35,7 +36,7 @@ pub(crate) async fn wait_everywhere(fleet: &dyn Fleet, unit: &str, say: Say<'_>)
     let hosts = fleet.hosts();
     let each = hosts.iter().map(|host| async move {
         match fleet.probe(host).await {
-            Ok(probe) => ended(&probe, unit, say).await,
+            Ok(probe) => ended(&probe, &unit_on(fleet, &probe, unit).await?, say).await,
             Err(_) => Ok(()),
         }
     });

@@ -22,7 +22,7 @@ export ETCDCTL_API=3
 # One of 2.x answers any words with its usage, and with 0 (2.3.8 seen in the lab 2026-11-27).
 "$tool" endpoint hashkv --help 2>&1 | grep -q "endpoint hashkv" || exit 3
 set -- --endpoints="$endpoint" --write-out=json --command-timeout=80s
-[ -z "$ca" ] || set -- "$@" --cacert="$ca"
+case $ca in -) set -- "$@" --insecure-transport=false --insecure-skip-tls-verify ;; ?*) set -- "$@" --cacert="$ca" ;; esac
 [ -z "$cert" ] || set -- "$@" --cert="$cert" --key="$key"
 exec "$tool" "$@" endpoint hashkv --rev="$revision"
 "#;
@@ -70,12 +70,8 @@ pub(crate) async fn of_member_by(
     version: &Version,
     revision: u64,
 ) -> Result<Told, String> {
-    let endpoint = Endpoint {
-        probe: facts.client.probe(),
-        tool: tool.clone(),
-        url: facts.flags.advertise_client_urls().into_iter().next().unwrap_or_default(),
-        tls: facts.tool_tls(),
-    };
+    let endpoint =
+        Endpoint { probe: facts.client.probe(), tool: tool.clone(), url: facts.tool_url(), tls: facts.tool_tls() };
     let by_tool = matches!(etcd::hash_by(version), Some(HashBy::Tool));
     let words = if by_tool { facts.tool_words() } else { "" };
     of(&facts.client, endpoint, version, revision).await.map_err(|why| format!("{why}{words}"))

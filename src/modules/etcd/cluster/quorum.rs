@@ -8,7 +8,8 @@ use crate::modules::{Failure, Fleet};
 use crate::remote::UnitState;
 
 use super::survey::PAUSE;
-use crate::modules::etcd::host::facts::{Facts, unit_name};
+use crate::modules::etcd::host::facts::{Facts, NO_PROCESS};
+use crate::modules::etcd::host::unit::unit_on;
 
 /// For how many looks a cluster must lack its quorum if members only know no leader: they also know none during an election, which takes one to two
 /// seconds; ten looks are 5 s.
@@ -31,6 +32,10 @@ pub(crate) async fn or_lost<T>(fleet: &dyn Fleet, unit: &str, found: Result<T, F
 async fn by_quorum(fleet: &dyn Fleet, unit: &str, failure: Failure) -> Failure {
     match lost(fleet, unit).await {
         Some(words) => Failure { fault: Fault::QuorumLost, msg: format!("{}\n{words}", failure.msg), ..failure },
+        None if failure.msg.contains(NO_PROCESS) && !failure.msg.contains("run again") => {
+            let advice = "correct the cause and start that member (`quorate run etcd-restart` starts it first), or replace it (`etcd-replace`)";
+            Failure { msg: format!("{}\n{advice}", failure.msg), ..failure }
+        }
         None => failure,
     }
 }
@@ -129,7 +134,7 @@ async fn known(fleet: &dyn Fleet, unit: &str, host: &str) -> Option<Known> {
         let (members, leader) = (member.members.len(), member.leader.is_some());
         return Some(Known::Answers { host: host.to_owned(), members, leader });
     }
-    let name = unit_name(unit);
+    let name = unit_on(fleet, &probe, unit).await.ok()?;
     let state = probe.unit(&name).await.ok().filter(UnitState::exists)?;
     match (state.main_pid(), state.active_state()) {
         (None, now) => Some(Known::Stopped(format!("on {host} {name} is {now}"))),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::future::join_all;
 use semver::Version;
 
-use crate::etcd::{self, HashBy, Sameness};
+use crate::etcd::{self, ClusterView, HashBy, Sameness};
 use crate::events::Kind;
 use crate::modules::{Call, Failure};
 
@@ -14,6 +14,9 @@ use super::survey::{PAUSE, Survey};
 
 /// The number of looks. A compaction reaches all members within one heartbeat; ten looks with pauses in between take five seconds.
 const TRIES: u32 = 10;
+
+/// In a request, the newest revision that the member has.
+const NEWEST: u64 = 0;
 
 /// The result of the comparison, if no difference is known.
 pub(crate) enum SameData {
@@ -50,12 +53,13 @@ pub(crate) async fn same_data(survey: &Survey) -> Result<SameData, String> {
             Once::Compared(_, Sameness::Same) => return Ok(SameData::Same),
             Once::Compared(revision, Sameness::Differ(each)) => {
                 return Err(format!(
-                    "the members do not hold the same keys: their hashes at revision {revision} are {each}"
+                    "the members do not hold the same keys: their hashes at revision {revision} are {each}\n\
+                     replace the member that differs from the others (`quorate run etcd-replace`), or restore the cluster from a backup"
                 ));
             }
             Once::Compared(revision, Sameness::NotNow) => {
                 why = format!(
-                    "the members' keys at revision {revision} could not be compared: the members keep compacting"
+                    "the members' keys at revision {revision} could not be compared: the members keep compacting; run again when the compaction has finished"
                 );
                 tokio::time::sleep(PAUSE).await;
             }
@@ -88,7 +92,31 @@ async fn once(survey: &Survey) -> Result<Once, String> {
             .to_owned();
         return Ok(Once::Known(SameData::Unknown(why)));
     }
-    let asked = survey.facts.iter().map(|(host, facts)| ask(host, facts, versions.get(host), revision));
+    let compared = compare(survey, &versions, revision, revision).await?;
+    if !matches!(compared, Once::Compared(_, Sameness::NotNow)) || !is_at(&view, revision) {
+        return Ok(compared);
+    }
+    // An idle cluster is compacted up to its newest revision, and then gives the hash only for "the newest". That is the same revision on all members
+    // if nothing was written meanwhile.
+    let newest = compare(survey, &versions, revision, NEWEST).await?;
+    Ok(if is_at(&survey.look_at_all().await, revision) { newest } else { compared })
+}
+
+/// Whether this is the newest revision of every member.
+fn is_at(view: &ClusterView, revision: u64) -> bool {
+    view.hosts.values().all(|told| {
+        told.as_ref().is_ok_and(|member| member.store.as_ref().is_some_and(|store| store.revision == revision))
+    })
+}
+
+/// Compares the hashes at a revision, which the request calls `requested`.
+async fn compare(
+    survey: &Survey,
+    versions: &BTreeMap<String, Version>,
+    revision: u64,
+    requested: u64,
+) -> Result<Once, String> {
+    let asked = survey.facts.iter().map(|(host, facts)| ask(host, facts, versions.get(host), requested));
     let told: BTreeMap<String, Told> = join_all(asked).await.into_iter().collect::<Result<_, _>>()?;
     let (mut hashes, mut unknown) = (BTreeMap::new(), None);
     for (host, told) in told {

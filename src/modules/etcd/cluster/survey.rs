@@ -130,6 +130,8 @@ pub(crate) struct Survey {
     pub(crate) facts: BTreeMap<String, Result<Facts, Failure>>,
     /// Members without a host that the run knows, by name; queried through another member's host, if possible.
     strangers: Vec<(String, Option<Client>)>,
+    /// What the hosts of such members say, if their units are not running.
+    stopped: BTreeMap<String, Failure>,
     /// Whether looks leave out alarms of the kind `NOSPACE`.
     past_no_space: bool,
     /// Where the looks are shared that serve all hosts of a task.
@@ -201,13 +203,12 @@ impl Survey {
         facts: BTreeMap<String, Result<Facts, Failure>>,
         strangers: Vec<(String, Option<Client>)>,
     ) -> Self {
-        Self { facts, strangers, past_no_space: false, joint: None }
+        Self { facts, strangers, stopped: BTreeMap::new(), past_no_space: false, joint: None }
     }
 
-    /// Whether a member is certainly not serving: it was queried, and the failure is not due to the connection, TLS or an unexpected answer.
-    pub(crate) async fn is_out(&self, host: &str) -> bool {
-        let Some(Ok(facts)) = self.facts.get(host) else { return false };
-        facts.client.read().await.is_err_and(|error| !(error.lost() || error.tls() || error.strange()))
+    /// Returns the survey with the reasons to report for these other members if they do not answer.
+    pub(crate) fn with_stopped(self, stopped: Vec<(String, Failure)>) -> Self {
+        Self { stopped: stopped.into_iter().collect(), ..self }
     }
 
     /// Returns the survey with looks that leave out alarms of the kind `NOSPACE`: for modules that free space.
@@ -268,9 +269,19 @@ impl Survey {
             let (name, client) = (name.clone(), client.clone());
             async move {
                 let told = match client {
-                    Some(client) => client.view().await.map_err(|error| refused(&name, error)),
-                    None => Err(refused(&name, "it has no address for clients that another host could ask")),
+                    Some(client) => client.view().await.map_err(|error| match error.refused() {
+                        true => refused(
+                            &name,
+                            format!("it is not running, or {} cannot connect to {}", client.host(), client.url()),
+                        ),
+                        false => refused(&name, error),
+                    }),
+                    None => Err(refused(
+                        &name,
+                        "it has no address for clients that another host could ask; add its host to the inventory",
+                    )),
                 };
+                let told = told.map_err(|failure| self.stopped.get(&name).cloned().unwrap_or(failure));
                 (name, told)
             }
         };
@@ -300,7 +311,7 @@ impl Survey {
     pub(crate) async fn may_stop(&self, host: &str, accept_downtime: bool) -> Result<ClusterView, Failure> {
         self.asked(host, accept_downtime, Duration::MAX).await.map_err(|against| {
             let Against { reason, look } = *against;
-            look.lost.unwrap_or_else(|| refused(host, reason))
+            look.lost.unwrap_or_else(|| refused(host, reason.with_remedy()))
         })
     }
 
@@ -325,7 +336,7 @@ impl Survey {
         self.asked(host, accept_downtime, longest).await.map_err(|against| {
             let Against { reason, look } = *against;
             // If a host is unreachable, it is unknown whether its member is down.
-            let refused = look.lost.unwrap_or_else(|| refused(host, reason));
+            let refused = look.lost.unwrap_or_else(|| refused(host, reason.with_remedy()));
             match fault_of(&look.view) {
                 _ if is_lost(&refused) => refused,
                 Fault::Failed => refused,

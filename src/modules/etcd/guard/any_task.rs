@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use serde_json::Value;
 
-use crate::etcd::{self, CatchUp, Health, MemberEntry, Rank};
+use crate::etcd::{self, CatchUp, ClusterView, Health, Lag, MemberEntry, NotNow};
 use crate::events::{Fault, Kind, Verdict};
 use crate::modules::guard::jobs::is_changing;
 use crate::modules::guard::shutdowns::warn;
@@ -17,14 +17,13 @@ use crate::modules::{Failure, Fleet};
 use crate::remote::{GateRule, Probe, UnitState};
 use crate::transport::BoxFuture;
 
-use super::{EtcdGuard, accepted_alarm, gate_rule, leave, shared_lock};
+use super::{EtcdGuard, accepted_alarm, gate_rule, leave, mending, shared_lock};
 use crate::modules::etcd::cluster::at_work;
+use crate::modules::etcd::cluster::broken::{Broken, Mending};
 use crate::modules::etcd::cluster::survey::{Look, PAUSE, Patience, Survey, fault_of, is_lost, may_stop_from_now};
-use crate::modules::etcd::host::facts::{Facts, unit_name};
+use crate::modules::etcd::host::facts::{Facts, is_not_asked};
+use crate::modules::etcd::host::unit::{PROGRAMS, named};
 use crate::modules::etcd::member::{Times, at_end};
-
-/// File names of the etcd program, in any folder; some hosts keep several releases side by side, with the version in the name.
-const PROGRAMS: [&str; 2] = ["etcd", "etcd-[0-9]*"];
 
 /// After this many restarts by systemd, a program counts as one that does not stay up.
 const STARTS: u32 = 2;
@@ -34,9 +33,7 @@ const RECONNECT: Duration = Duration::from_secs(3);
 
 impl AnyTask for EtcdGuard {
     fn signs(&self, fleet: &dyn Fleet, host: &str) -> Signs {
-        let named = fleet.var(host, "etcd_unit");
-        let unit = unit_name(named.as_ref().and_then(Value::as_str).unwrap_or("etcd"));
-        Signs { units: vec![unit], programs: PROGRAMS.map(str::to_owned).to_vec() }
+        Signs { units: vec![named(fleet, host)], programs: PROGRAMS.map(str::to_owned).to_vec() }
     }
 
     fn cluster<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>> {
@@ -53,7 +50,7 @@ impl AnyTask for EtcdGuard {
     }
 
     fn next_to_stop<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
-        Box::pin(async move { next(&wish).await })
+        Box::pin(async move { Box::pin(next(&wish)).await })
     }
 
     /// The guard does nothing to a member before it stops.
@@ -65,7 +62,7 @@ impl AnyTask for EtcdGuard {
         Box::pin(async move {
             let Some(on) = wish.waiting.first() else { return Ok(After::Back) };
             for unit in &on.units {
-                if back(&wish, &on.host, unit).await? == After::Stopped {
+                if back(&wish, &on.host, unit, None).await? == After::Stopped {
                     return Ok(After::Stopped);
                 }
             }
@@ -105,16 +102,16 @@ pub(super) struct Around {
 }
 
 /// What the known hosts say about their members.
-pub(super) struct OfHosts<'w>(Vec<(&'w str, Result<Facts, Failure>)>);
+pub(super) struct OfHosts<'w>(Vec<(&'w str, Result<Facts, Failure>)>, &'w dyn Fleet);
 
 impl<'w> OfHosts<'w> {
     pub(super) async fn gather(wish: &Wish<'w>) -> Self {
         let units = wish.known.iter().flat_map(|on| on.units.iter().map(move |unit| (on.host.as_str(), unit.as_str())));
         let each = units.map(|(host, unit)| async move {
-            let facts = async { Facts::gather(wish.fleet, &wish.fleet.probe(host).await?, unit).await };
+            let facts = async { Facts::of_unit(wish.fleet, &wish.fleet.probe(host).await?, unit).await };
             (host, facts.await)
         });
-        Self(join_all(each).await)
+        Self(join_all(each).await, wish.fleet)
     }
 }
 
@@ -125,7 +122,7 @@ impl Around {
     }
 
     /// Returns the cluster of the member on this host, according to what the hosts have said already.
-    pub(super) async fn among(OfHosts(all): &OfHosts<'_>, host: &str) -> Result<Self, Failure> {
+    pub(super) async fn among(OfHosts(all, fleet): &OfHosts<'_>, host: &str) -> Result<Self, Failure> {
         let mut own = all.iter().filter(|(name, _)| *name == host).map(|(_, facts)| facts);
         let id = match own.clone().find_map(|facts| facts.as_ref().ok()) {
             Some(facts) => facts.data.identity.cluster,
@@ -139,17 +136,28 @@ impl Around {
             of_cluster.filter(|(_, facts)| facts.data.identity.cluster == id).collect();
         let seen: BTreeSet<u64> = facts.values().map(|facts| facts.data.identity.member).collect();
         let mut entries = Vec::new();
-        let mut strangers = Vec::new();
+        let (mut strangers, mut stopped) = (Vec::new(), Vec::new());
+        // The host of a member that is not running says more about it than a connection from another host.
+        let stopped_host = |entry: &MemberEntry| {
+            let is_stopped = |failure: &Failure| failure.fault == Fault::Refused && !is_not_asked(failure);
+            let mut on_host = all.iter().filter(|(host, _)| !facts.contains_key(*host) && is_on(*fleet, host, entry));
+            let (host, only) = on_host.next().filter(|_| on_host.next().is_none())?;
+            Some(((*host).to_owned(), only.as_ref().err().filter(|failure| is_stopped(failure))?.clone()))
+        };
         let order = facts.get(host).into_iter().chain(facts.iter().filter(|(name, _)| *name != host).map(|(_, f)| f));
         for facts in order {
             let Ok(view) = facts.view().await else { continue };
             let others = view.members.iter().filter(|entry| !seen.contains(&entry.id));
-            strangers = others.map(|entry| (name_of(entry), facts.client.of_peer(&entry.client_urls))).collect();
+            for entry in others {
+                let (client, host) = (facts.client.of_peer(&entry.client_urls), stopped_host(entry));
+                strangers.push((host.as_ref().map_or_else(|| name_of(entry), |(host, _)| host.clone()), client));
+                stopped.extend(host);
+            }
             entries = view.members;
             break;
         }
         let facts = facts.into_iter().map(|(host, facts)| (host, Ok(facts))).collect();
-        Ok(Self { survey: Survey::around(facts, strangers), entries, seen, id })
+        Ok(Self { survey: Survey::around(facts, strangers).with_stopped(stopped), entries, seen, id })
     }
 
     /// Takes the lock in the cluster if the inventory lacks some of its members. Returns the reason to refuse a stop if that is not possible.
@@ -191,7 +199,15 @@ async fn next(wish: &Wish<'_>) -> Result<Choice, Failure> {
     let past = accepted_alarm(wish.fleet.var(&first.host, "etcd_accept_alarm").as_ref())?;
     let (mut patience, mut said) = (Patience::new(), String::new());
     loop {
-        let around = unless_stopped(wish.fleet, &said, Around::of(wish, &first.host)).await??;
+        let around = match unless_stopped(wish.fleet, &said, Around::of(wish, &first.host)).await? {
+            Ok(around) => around,
+            Err(failure) => match to_mend(wish, vec![first.clone()], &said).await? {
+                Some(choice) => return Ok(choice),
+                // The member may have started meanwhile.
+                None if !is_lost(&failure) => Around::of(wish, &first.host).await?,
+                None => return Err(failure),
+            },
+        };
         let asked = Instant::now();
         let unlocked = Box::pin(around.lock(wish)).await?;
         if unlocked.is_none() {
@@ -238,25 +254,46 @@ async fn next(wish: &Wish<'_>) -> Result<Choice, Failure> {
             }
             Err(reason) => reason,
         };
-        if patience.is_over(&view, reason.may_pass()) {
-            let out = rank == Rank::Sick && survey.is_out(host).await;
-            let why =
-                if out { "it is not serving, so stopping it costs nothing".to_owned() } else { reason.to_string() };
-            return choice(out, why);
-        }
         let text = reason.to_string();
         if said != text {
             said.clone_from(&text);
             let (host, act) = (host.to_owned(), "guard".to_owned());
             (wish.say)(Kind::Progress { host, act, text, done: None, total: None })?;
         }
+        let is_over = patience.is_over(&view, reason.may_pass());
+        let is_out = |on: &&OnHost| {
+            view.hosts.get(&on.host).is_some_and(|told| !told.as_ref().is_ok_and(|member| member.read.is_ok()))
+        };
+        if let Some(choice) = to_mend(wish, wish.waiting.iter().filter(is_out).cloned().collect(), &said).await? {
+            return Ok(choice);
+        }
+        if is_over {
+            return choice(false, reason.with_remedy());
+        }
         unless_stopped(wish.fleet, &said, tokio::time::sleep(PAUSE)).await?;
     }
 }
 
-/// Waits until a member is back.
-async fn back(wish: &Wish<'_>, host: &str, unit: &str) -> Result<After, Failure> {
-    let (begun, mut starts, mut limit) = (Instant::now(), None, None);
+/// Decides about the first of these hosts whose members are broken, if there is one.
+async fn to_mend(wish: &Wish<'_>, hosts: Vec<OnHost>, said: &str) -> Result<Option<Choice>, Failure> {
+    let Some(broken) = unless_stopped(wish.fleet, said, Box::pin(Broken::first(wish.fleet, hosts))).await? else {
+        return Ok(None);
+    };
+    let view = match Around::of(wish, &broken.host).await {
+        Ok(around) => around.survey.look().await,
+        Err(_) => ClusterView::default(),
+    };
+    Ok(Some(mending::choice(wish.fleet, broken, &view)))
+}
+
+/// Waits until a member is back. Without a `limit`, the size of its data decides how long that may take.
+pub(crate) async fn back(
+    wish: &Wish<'_>,
+    host: &str,
+    unit: &str,
+    mut limit: Option<Duration>,
+) -> Result<After, Failure> {
+    let (begun, mut starts, mending) = (Instant::now(), None, wish.fleet.kept().of::<Mending>());
     let (mut wait, mut why): (Option<(u32, CatchUp, Survey)>, String) = (None, "it does not answer".to_owned());
     loop {
         let asked = async {
@@ -287,7 +324,16 @@ async fn back(wish: &Wish<'_>, host: &str, unit: &str) -> Result<After, Failure>
                 if let Some((_, wait, survey)) = &mut wait {
                     let view = survey.look().await;
                     match at_end(wait, survey, &view, begun.elapsed()).await {
-                        Ok(()) => return Ok(After::Back),
+                        Ok(()) => {
+                            mending.0.lock().remove(host);
+                            return Ok(After::Back);
+                        }
+                        // A mended member has caught up, and another broken one has yet to get its turn.
+                        Err(Lag::Cluster(
+                            NotNow::Silent { host: other, .. }
+                            | NotNow::Unhealthy { host: other, .. }
+                            | NotNow::NoRead { host: other, .. },
+                        )) if other != host && mending.0.lock().remove(host) => return Ok(After::Back),
                         Err(lag) => why = lag.to_string(),
                     }
                     if let (None, Some(Ok(facts))) = (limit, survey.facts.get(host)) {

@@ -14,12 +14,13 @@ use crate::etcd::Rank;
 pub(super) async fn clusters(wish: &Wish<'_>) -> Vec<Cluster> {
     let (mut found, mut left): (Vec<Cluster>, Vec<&OnHost>) = (Vec::new(), wish.known.iter().collect());
     let all = OfHosts::gather(wish).await;
+    let mut unknown = Vec::new();
     while let Some(on) = left.first().copied() {
         left.remove(0);
         let around = match Around::among(&all, &on.host).await {
             Ok(around) => around,
             Err(failure) => {
-                found.push(alone(on, &failure));
+                unknown.push((on, failure));
                 continue;
             }
         };
@@ -27,7 +28,9 @@ pub(super) async fn clusters(wish: &Wish<'_>) -> Vec<Cluster> {
         let name = format!("etcd {:x}", around.id);
         let mut members = Vec::new();
         for (host, told) in &view.hosts {
+            let stopped = if told.is_err() { if_stopped(wish, host).await } else { None };
             let health = match told {
+                Err(_) if stopped.is_some() => Err("etcd is not running".to_owned()),
                 Ok(member) if member.health != Health::Healthy => Err("it reports that it is unhealthy".to_owned()),
                 Ok(member) => member.read.clone().map(drop),
                 Err(why) => Err(why.clone()),
@@ -35,7 +38,7 @@ pub(super) async fn clusters(wish: &Wish<'_>) -> Vec<Cluster> {
             let small = around.voters() < 3;
             let may_stop = match around.survey.verdict(&view, host, small, 1, None).await {
                 Ok(_) => Ok(leave(&view, host, Rank::Follower)),
-                Err(why) => Err(why.to_string()),
+                Err(why) => stopped.ok_or_else(|| why.with_remedy()),
             };
             let unit = wish.known.iter().find(|on| on.host == *host).map(|on| on.units.join(", ")).unwrap_or_default();
             let leads = told.as_ref().ok().map(|member| member.leader == Some(member.id));
@@ -54,14 +57,29 @@ pub(super) async fn clusters(wish: &Wish<'_>) -> Vec<Cluster> {
             None => found.push(Cluster { name, members, problem: None }),
         }
     }
+    for (on, failure) in unknown {
+        if !found.iter().flat_map(|cluster| &cluster.members).any(|member| member.host == on.host) {
+            found.push(alone(on, &failure, if_stopped(wish, &on.host).await));
+        }
+    }
     found
 }
 
+/// Returns why the members on a host may be restarted whatever the others do, if none of them is running.
+async fn if_stopped(wish: &Wish<'_>, host: &str) -> Option<String> {
+    let probe = wish.fleet.probe(&wish.known.iter().find(|on| on.host == host)?.host).await.ok()?;
+    for unit in wish.known.iter().filter(|on| on.host == host).flat_map(|on| &on.units) {
+        probe.unit(unit).await.ok().filter(|state| !state.is_up() && state.active_state() != "active")?;
+    }
+    Some("it is not running, so a restart costs nothing".to_owned())
+}
+
 /// A member that cannot say which cluster it belongs to.
-fn alone(on: &OnHost, failure: &Failure) -> Cluster {
+fn alone(on: &OnHost, failure: &Failure, may_stop: Option<String>) -> Cluster {
     let not_asked = is_not_asked(failure) || is_lost(failure);
     let health = Err(failure.msg.lines().next().unwrap_or_default().to_owned());
-    let may_stop = Err(if not_asked { "it cannot be asked" } else { "it is not serving" }.to_owned());
+    let may_stop =
+        may_stop.ok_or_else(|| if not_asked { "it cannot be asked" } else { "it is not serving" }.to_owned());
     let (host, unit) = (on.host.clone(), on.units.join(", "));
     let member = Member { host, unit, health, leads: None, may_stop, not_asked };
     Cluster { name: "etcd, unknown cluster".to_owned(), members: vec![member], problem: None }

@@ -13,7 +13,7 @@ const STEADY: Duration = Duration::from_secs(45);
 
 /// Returns the rule, if the member says who belongs to its cluster. Places follow the members' IDs, so all runs give the same.
 pub(super) async fn of(fleet: &dyn Fleet, host: &str, unit: &str) -> Option<GateRule> {
-    let facts = Facts::gather(fleet, &fleet.probe(host).await.ok()?, unit).await.ok()?;
+    let facts = Facts::of_unit(fleet, &fleet.probe(host).await.ok()?, unit).await.ok()?;
     let mut members = facts.client.members().await.ok()?;
     members.sort_by_key(|entry| entry.id);
     let place = members.iter().position(|entry| entry.id == facts.data.identity.member)?;

@@ -3,7 +3,7 @@
 use crate::etcd::{Flags, WalIdentity, identity};
 use crate::events::Fault;
 use crate::modules::{Failure, refused};
-use crate::remote::{Probe, Process, RemotePath};
+use crate::remote::{Probe, RemotePath};
 
 /// A member's data on its host.
 #[derive(Clone)]
@@ -43,14 +43,14 @@ exit 1
 "#;
 
 impl Data {
-    /// Finds the data of a process with these options.
+    /// Finds the data of a process with this working folder and these options.
     ///
     /// # Errors
     /// Refuses when there is no member's log.
-    pub(crate) async fn find(probe: &Probe, process: &Process, flags: &Flags) -> Result<Self, Failure> {
+    pub(crate) async fn find(probe: &Probe, cwd: &str, flags: &Flags) -> Result<Self, Failure> {
         let host = probe.name();
         let named = |dir: &str| {
-            let text = if dir.starts_with('/') { dir.to_owned() } else { format!("{}/{dir}", process.cwd) };
+            let text = if dir.starts_with('/') { dir.to_owned() } else { format!("{cwd}/{dir}") };
             let none = || refused(host, format!("`{dir}` is not a valid directory path"));
             RemotePath::from_absolute(&text).ok_or_else(none)
         };

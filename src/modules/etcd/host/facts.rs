@@ -8,7 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use secrecy::SecretString;
 
-use crate::etcd::{self, ClusterVersion, Flags};
+use crate::etcd::{self, ClusterVersion, Flags, Side};
 use crate::modules::{Failure, Fleet, refused};
 
 use crate::remote::{Probe, Process, RemotePath, Tls, Transaction, UnitState};
@@ -18,6 +18,7 @@ use super::data::Data;
 use super::launch::Launch;
 use super::program::Running;
 use super::seen::Seen;
+use super::unit::{unit_name, unit_on, with_etcd};
 use crate::modules::etcd::client::certificate::ClientCertificate;
 use crate::modules::etcd::client::login::Login;
 use crate::modules::etcd::client::{Client, ClientTls, names};
@@ -27,6 +28,9 @@ pub(crate) use view::{PATIENCE, PAUSE, is_misled, is_not_asked};
 
 /// A certificate or key takes a few KiB, a chain of ten about 20 KiB.
 pub(crate) const PEM_CAP: usize = 256 * 1024;
+
+/// What is reported about a unit that is stopped.
+pub(crate) const NO_PROCESS: &str = "has no running process";
 
 /// The suffix of certificate files that were replaced.
 pub(crate) const REPLACED: &str = "quorate-before";
@@ -84,20 +88,28 @@ impl Facts {
     /// # Errors
     /// Refuses if etcd does not run there as a unit with a process, data and log that can be found.
     pub(crate) async fn gather(fleet: &dyn Fleet, probe: &Probe, unit: &str) -> Result<Self, Failure> {
+        Self::of_unit(fleet, probe, &unit_on(fleet, probe, unit).await.map_err(not_asked)?).await
+    }
+
+    /// Gathers the facts about exactly this unit, whatever the host's variables name.
+    ///
+    /// # Errors
+    /// As [`Facts::gather`].
+    pub(crate) async fn of_unit(fleet: &dyn Fleet, probe: &Probe, unit: &str) -> Result<Self, Failure> {
         let host = probe.name().to_owned();
         let unit = unit_name(unit);
         let (state, process) = probe.service(&unit).await.map_err(|error| not_asked(error.into()))?;
         if !state.exists() {
-            let what = format!(
-                "systemd has no unit {unit} (LoadState {})\nif etcd runs as another unit there, set `etcd_unit`; \
-                 quorate does not support static pods or containers",
-                state.load_state()
-            );
+            let advice = match with_etcd(probe).await.unwrap_or_default().join(", ").as_str() {
+                "" => "if etcd runs as another unit there, set `etcd_unit`; quorate does not support static pods or containers".to_owned(),
+                units => format!("set `etcd_unit` for this host to one of its units with etcd: {units}"),
+            };
+            let what = format!("systemd has no unit {unit} (LoadState {})\n{advice}", state.load_state());
             return Err(not_asked(refused(&host, what)));
         }
         let Some(main) = state.main_pid().zip(process) else {
             let (active, sub) = (state.active_state(), state.sub_state());
-            let mut what = format!("{unit} has no running process: it is {active} ({sub})");
+            let mut what = format!("{unit} {NO_PROCESS}: it is {active} ({sub})");
             if probe.transaction_at_work(&unit).await? {
                 let transaction = Transaction::runs_as(&unit);
                 what.push_str(&format!(
@@ -122,7 +134,7 @@ impl Facts {
         let flags = Flags::from_process(&process.cmdline, &process.environ);
         let seen = Seen::default();
         let (flags, config) = config_file::read((probe, &seen), &process.cwd, flags, &[]).await?;
-        let data = Data::find(probe, &process, &flags).await?;
+        let data = Data::find(probe, &process.cwd, &flags).await?;
         if let Some(file) = flags.config_file()
             && !data.is_written_by(probe, pid).await?
         {
@@ -174,7 +186,9 @@ impl Facts {
     ) -> Result<(ClientTls, Pair), Failure> {
         let host = probe.name();
         let read = |path| Self::pem(probe, host, process, path);
-        let (cert, key, ca) = flags.client_tls();
+        let made = flags.self_signed_certificate();
+        // A member that makes its own certificate ignores the other options of its client port.
+        let (cert, key, ca) = made.as_deref().map_or_else(|| flags.client_tls(), |made| (Some(made), None, None));
         let cert = cert.ok_or_else(|| refused(host, "the member uses TLS, but its options name no certificate"))?;
         let mut server_pem = read(cert).await?;
         // Without an authority that vouches for it, the member is recognised by its certificate. Until it has read a new one, it shows the one before.
@@ -185,28 +199,38 @@ impl Facts {
         }
         let names = names(&flags.advertise_client_urls());
         // A member without an authority requires no client certificates; its own certificate proves that it is this member.
-        let Some(ca) = ca else { return Ok((ClientTls { ca_pem: None, server_pem, names, own: None }, Pair::Own)) };
+        let Some(ca) = ca else {
+            return Ok((ClientTls { ca_pem: None, server_pem, names, own: None, needs_grpc: false }, Pair::Own));
+        };
         let ca_pem = read(ca).await?;
-        if let Some(ClientCertificate { cert_pem, key }) = shown {
-            let tls = ClientTls { ca_pem: Some(ca_pem), server_pem, names, own: Some((cert_pem, key)) };
-            return Ok((tls, Pair::Operators));
-        }
-        // A certificate for servers only is rejected by a port that requires client certificates. The one for peers works for both, since peers
-        // connect to each other.
         let (own_pem, key) = match flags.clients_pair() {
             Some((cert, key)) => (read(cert).await?, Some(key)),
             None => (server_pem.clone(), key),
         };
+        let is_accepted = |pem: &[u8]| Tls::takes_client(&ca_pem, pem) && flags.rejects(Side::Clients, pem).is_none();
+        // The gateway shows the member's own certificate. A port for HTTP alone has no gRPC.
+        let (is_rejected, has_grpc) = (!is_accepted(&own_pem), flags.http_urls() == flags.listen_client_urls());
+        let needs_grpc = |shown: &[u8]| {
+            has_grpc && (!flags.allowed_names(Side::Clients).is_empty() || (is_rejected && is_accepted(shown)))
+        };
+        if let Some(ClientCertificate { cert_pem, key }) = shown {
+            let needs_grpc = needs_grpc(&cert_pem);
+            let tls = ClientTls { ca_pem: Some(ca_pem), server_pem, names, own: Some((cert_pem, key)), needs_grpc };
+            return Ok((tls, Pair::Operators));
+        }
+        // A certificate for servers only is rejected by a port that requires client certificates. The one for peers works for both, since peers
+        // connect to each other.
         let (cert_pem, key, pair) = match flags.peer_tls() {
-            (Some(peer_cert), peer_key) if !Tls::takes_client(&ca_pem, &own_pem) => {
+            (Some(peer_cert), peer_key) if is_rejected => {
                 let peer_pem = read(peer_cert).await?;
-                match Tls::takes_client(&ca_pem, &peer_pem) {
+                match is_accepted(&peer_pem) {
                     true => (peer_pem, peer_key, Pair::Peers),
                     false => (own_pem, key, Pair::Own),
                 }
             }
             _ => (own_pem, key, Pair::Own),
         };
+        let needs_grpc = needs_grpc(&cert_pem);
         let own = match key {
             Some(key) => {
                 let key = String::from_utf8(read(key).await?)
@@ -215,7 +239,7 @@ impl Facts {
             }
             None => None,
         };
-        Ok((ClientTls { ca_pem: Some(ca_pem), server_pem, names, own }, pair))
+        Ok((ClientTls { ca_pem: Some(ca_pem), server_pem, names, own, needs_grpc }, pair))
     }
 
     async fn pem(probe: &Probe, host: &str, process: &Process, path: &str) -> Result<Vec<u8>, Failure> {
@@ -224,8 +248,21 @@ impl Facts {
         probe.read(&path, PEM_CAP).await.map_err(|e| refused(host, e))
     }
 
-    /// Returns the paths of authority, certificate and key with which a tool on the host queries the member.
+    /// Returns the URL at which a tool on the host queries the member. A tool that does not verify the member stays on the host.
+    pub(crate) fn tool_url(&self) -> String {
+        let urls = match self.flags.self_signed_certificate() {
+            Some(_) => self.flags.listen_client_urls(),
+            None => self.flags.advertise_client_urls(),
+        };
+        urls.into_iter().next().unwrap_or_default()
+    }
+
+    /// Returns the paths of authority, certificate and key with which a tool on the host queries the member. The authority is `-` if the member has made
+    /// its own certificate: that may name only 0.0.0.0, and etcd keeps it after it has expired.
     pub(crate) fn tool_tls(&self) -> (Option<&str>, Option<&str>, Option<&str>) {
+        if self.flags.self_signed_certificate().is_some() {
+            return (Some("-"), None, None);
+        }
         let (ca, cert, key) = self.flags.client_tls_shown();
         match (self.pair, self.flags.peer_tls()) {
             (Pair::Peers, (Some(peer_cert), Some(peer_key))) if cert.is_some() => (ca, Some(peer_cert), Some(peer_key)),
@@ -280,11 +317,6 @@ impl Facts {
 /// Whether today's checks refuse the certificate for its form, whoever signed it.
 fn is_old_form(certificate: &etcd::Certificate) -> bool {
     !certificate.alt_names || certificate.sha1
-}
-
-/// Returns the full name of a unit: without a suffix it is a service, as in systemctl.
-pub(crate) fn unit_name(unit: &str) -> String {
-    if unit.contains('.') { unit.to_owned() } else { format!("{unit}.service") }
 }
 
 /// Returns the host's machine type, which is queried once per run.

@@ -107,7 +107,7 @@ impl Issued {
         let own = usage.map(|usage| folder.join(format!("{}-{usage}.crt", call.host)));
         let path = match own {
             // With an authority for peers, each has its own certificate.
-            Some(own) if own.exists() || of_peers => own,
+            Some(own) if own.exists() || of_peers || subject.is_separate => own,
             _ => folder.join(format!("{}.crt", call.host)),
         };
         if !signer.exists() {
@@ -168,11 +168,7 @@ impl Issued {
     /// The first one that it does not name.
     pub(crate) fn names_hosts_of<'u>(&self, option: &str, urls: impl Iterator<Item = &'u str>) -> Result<(), Failure> {
         for address in urls.filter_map(etcd::host_of) {
-            let named = address.parse().map_or_else(
-                |_| self.own.names.iter().any(|name| covers(name, address)),
-                |address| self.own.addresses.contains(&address),
-            );
-            if !named {
+            if !self.own.is_for(address) {
                 let what = format!("it is not valid for {address}, the address in `{option}`");
                 return Err(wrong(&self.path, what));
             }
@@ -206,23 +202,5 @@ fn is_valid(certificate: &Certificate) -> Result<(), String> {
         Term::Holds | Term::EndsSoon(_) => Ok(()),
         Term::Over => Err(format!("it expired on {}", certificate.ends.strftime("%F"))),
         Term::NotYet => Err(format!("it is not valid before {}", certificate.begins.strftime("%F"))),
-    }
-}
-
-/// Whether a name in a certificate stands for a host; a star stands for its first label.
-fn covers(name: &str, host: &str) -> bool {
-    let tail = name.strip_prefix('*').and_then(|tail| Some((tail, host.split_once('.')?.1)));
-    name.eq_ignore_ascii_case(host)
-        || tail.is_some_and(|(tail, rest)| tail.trim_start_matches('.').eq_ignore_ascii_case(rest))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_star_stands_for_one_label() {
-        assert!(covers("a.example.org", "A.example.org") && covers("*.example.org", "a.example.org"));
-        assert!(!covers("*.example.org", "a.b.example.org") && !covers("*.example.org", "example.org"));
     }
 }

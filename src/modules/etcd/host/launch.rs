@@ -73,7 +73,8 @@ impl Launch {
     ) -> Result<Start, Failure> {
         let texts = self.texts(probe, facts).await?;
         let state = &facts.state;
-        let variables: Vec<RemotePath> = state.environment_files().into_iter().map(|(path, _)| path).collect();
+        let variables = facts.seen.expand(probe, &state.environment_files(), &[]).await?;
+        let variables: Vec<RemotePath> = variables.into_iter().map(|(path, _)| path).collect();
         let files = state.fragment_path().into_iter().chain(state.drop_ins()).chain(texts.keys().cloned());
         let files: Vec<RemotePath> = files.chain(variables.iter().cloned()).collect();
         let newer = newer(probe, facts, files.iter().map(RemotePath::as_str)).await?;
@@ -128,7 +129,7 @@ impl Launch {
         let (unit, by, program) = (&facts.unit, &self.by, &facts.program);
         format!(
             "{unit} starts etcd through {by}, and it is uncertain how the next start would go: {why}\n\
-             if the change is intended, restart the members by hand, one at a time; or let the unit start etcd \
+             if the change is intended, restart the members first (`quorate run restart`); or let the unit start etcd \
              directly (`ExecStart={program} …`)"
         )
     }

@@ -11,7 +11,7 @@ use crate::remote::{Content, Probe, RemotePath, UnitState, environment_of, with_
 
 use super::config_file;
 use super::facts::Facts;
-use super::seen::Seen;
+use super::seen::{Seen, is_pattern};
 
 /// The options that identify the member and its data; a configuration file may set all of them.
 pub(crate) const IDENTITY: [&str; 4] = ["name", "data-dir", "wal-dir", "config-file"];
@@ -74,11 +74,6 @@ pub(crate) async fn see(probe: &Probe, facts: &Facts) -> Result<(), Failure> {
     Ok(facts.seen.read(probe, &paths).await?)
 }
 
-/// Whether the path is a pattern. `EnvironmentFile=` takes patterns (systemd.exec(5)), and systemd expands them only at the start.
-fn is_pattern(path: &RemotePath) -> bool {
-    path.as_str().contains(['*', '?', '['])
-}
-
 /// Returns each environment file that the unit reads now, with its text, in order; optional files that do not exist are left out.
 pub(crate) async fn variables(
     (probe, seen): (&Probe, &Seen),
@@ -86,13 +81,7 @@ pub(crate) async fn variables(
     files: &[(RemotePath, bool)],
 ) -> Result<Vec<(RemotePath, String)>, Failure> {
     let mut texts = Vec::new();
-    for (path, optional) in files {
-        if is_pattern(path) {
-            let what = format!(
-                "{unit} reads variables from {path}, a pattern, and it is unknown what that will match at the next start; name the files themselves"
-            );
-            return Err(refused(probe.name(), what));
-        }
+    for (path, optional) in &seen.expand(probe, files, &[]).await? {
         if *optional && !matches!(seen.content(probe, path).await?, Content::Bytes(_)) {
             continue;
         }
@@ -161,7 +150,7 @@ pub(crate) fn same_options(unit: &str, now: &Flags, next: &Flags, options: &[&st
         if now.unwrap_or_default().trim_end_matches('/') != then.unwrap_or_default().trim_end_matches('/') {
             let show = |value: Option<&str>| value.map_or_else(|| "not set".to_owned(), |v| format!("`{v}`"));
             return Err(format!(
-                "{unit} would start with another {option} than the running process\nexpected {}\nfound    {}",
+                "{unit} would start with another {option} than the running process\nexpected {}\nfound    {}\nset it back in the unit's files",
                 show(now),
                 show(then)
             ));

@@ -1,23 +1,81 @@
 //! The files that were read on a host when a start of the unit was judged: the transaction compares the same files again right before it stops the
 //! unit, and once more before it starts it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use crate::modules::{Failure, refused};
 use crate::remote::{Content, Judged, Probe, RemoteError, RemotePath};
 
-use super::wanted::CAP;
+use super::wanted::{CAP, Wanted};
 use crate::modules::etcd::release::sha256;
 
 /// The content of each file when it was first read: what is judged and what is compared later are the same bytes.
 #[derive(Clone, Default)]
-pub(crate) struct Seen(Arc<Mutex<BTreeMap<RemotePath, Content>>>);
+pub(crate) struct Seen {
+    files: Arc<Mutex<BTreeMap<RemotePath, Content>>>,
+    /// The patterns that were expanded; they must not match any other file later.
+    patterns: Arc<Mutex<BTreeSet<RemotePath>>>,
+}
+
+/// `$1` is a pattern, followed by the paths of files that are to be written. Prints the paths that match then.
+const MATCHES: &str = r#"
+pattern=$1 IFS=
+shift
+for file in $pattern; do [ ! -e "$file" ] || printf '%s\n' "$file"; done
+for file; do case $file in $pattern) printf '%s\n' "$file" ;; esac; done
+"#;
+
+/// Whether the path is a pattern. `EnvironmentFile=` takes patterns (systemd.exec(5)), and systemd expands them only at the start.
+pub(crate) fn is_pattern(path: &RemotePath) -> bool {
+    path.as_str().contains(['*', '?', '['])
+}
 
 impl Seen {
     fn files(&self) -> parking_lot::MutexGuard<'_, BTreeMap<RemotePath, Content>> {
-        self.0.lock()
+        self.files.lock()
+    }
+
+    /// Returns a unit's environment files, each with whether it may be missing. Patterns are replaced by what they match once the `new` files are written.
+    ///
+    /// # Errors
+    /// When the host does not list the files, or a pattern that the unit needs matches none.
+    pub(crate) async fn expand(
+        &self,
+        probe: &Probe,
+        files: &[(RemotePath, bool)],
+        new: &[Wanted],
+    ) -> Result<Vec<(RemotePath, bool)>, Failure> {
+        let mut all = Vec::new();
+        for (path, optional) in files {
+            if !is_pattern(path) {
+                all.push((path.clone(), *optional));
+                continue;
+            }
+            // A wildcard matches neither a slash nor the dot that starts a name.
+            let form =
+                |path: &RemotePath| path.as_str().split('/').map(|name| name.starts_with('.')).collect::<Vec<_>>();
+            let written = new.iter().filter(|file| file.text.is_some() && form(&file.dest) == form(path));
+            let args: Vec<&str> =
+                std::iter::once(path.as_str()).chain(written.map(|file| file.dest.as_str())).collect();
+            let ran = probe.script("list the environment files", MATCHES, &args, None).await?;
+            if !ran.success() {
+                return Err(refused(probe.name(), format!("cannot list {path}: {}", ran.words())));
+            }
+            let text = String::from_utf8_lossy(&ran.stdout);
+            let found: BTreeSet<&str> = text.lines().collect();
+            if found.is_empty() && !optional {
+                let what = format!(
+                    "no file matches EnvironmentFile={path}, so the unit would not start; add the file, or put `-` before the pattern"
+                );
+                return Err(refused(probe.name(), what));
+            }
+            self.patterns.lock().insert(path.clone());
+            all.extend(found.into_iter().filter_map(RemotePath::from_absolute).map(|file| (file, *optional)));
+        }
+        Ok(all)
     }
 
     /// Reads the files that were not read yet, in one request.
@@ -65,6 +123,12 @@ impl Seen {
             Content::Other => "other".to_owned(),
             Content::Bytes(bytes) => sha256(bytes),
         };
-        self.files().iter().map(|(path, content)| Judged { path: path.clone(), holds: holds(content) }).collect()
+        let patterns =
+            self.patterns.lock().clone().into_iter().map(|path| Judged { path, holds: "pattern".to_owned() });
+        self.files()
+            .iter()
+            .map(|(path, content)| Judged { path: path.clone(), holds: holds(content) })
+            .chain(patterns)
+            .collect()
     }
 }

@@ -5,9 +5,10 @@ use std::path::Path;
 
 use semver::Version;
 
-use crate::etcd::{self, since};
+use crate::etcd::{self, Flags, Side, since};
+use crate::modules::etcd::checks::peer_names::ALLOW;
 use crate::modules::etcd::host::issued::{Issued, Subject, authority};
-use crate::modules::{Call, Failure};
+use crate::modules::{Call, Failure, refused};
 
 use super::{File, USER};
 
@@ -34,11 +35,22 @@ impl Certificates {
         let urls = ["initial-advertise-peer-urls", "advertise-client-urls"].map(|option| options.get(option));
         let urls = urls.into_iter().flatten().flat_map(|urls| urls.split(','));
         let here = [call.host, "localhost", "127.0.0.1"];
-        let names = urls.filter_map(etcd::host_of).chain(here).map(str::to_owned).collect();
-        let subject = Subject { common_name: call.host.to_owned(), names };
+        // One allowed name is that of all members. In a list, each name belongs to one member.
+        let shared = |option: &str| {
+            options.get(option).map(String::as_str).filter(|name| !name.is_empty() && !name.contains(','))
+        };
+        let names = urls.filter_map(etcd::host_of).chain(here).chain(shared("peer-cert-allowed-hostname"));
+        let common_name = shared("peer-cert-allowed-cn").unwrap_or(call.host).to_owned();
+        let subject = Subject { common_name, names: names.map(str::to_owned).collect(), is_separate: false };
         let issued = Issued::read(call, folder, None, &subject).await?;
         let found = Self { authority: authority(folder, false).await?, issued };
         found.issued.is_accepted_by(&found.authority, "members that trust ca.crt")?;
+        let variables = options.iter().map(|(name, value)| (etcd::variable_of_option(name), value.clone())).collect();
+        if let Some(why) =
+            Flags::from_process(&[], &variables).rejects(Side::Peers, found.issued.certificate.as_bytes())
+        {
+            return Err(refused(call.host, format!("the other members would reject its certificate: {why}\n{ALLOW}")));
+        }
         for option in ["initial-advertise-peer-urls", "advertise-client-urls"] {
             let urls = options.get(option).map(String::as_str).unwrap_or_default();
             found.issued.names_hosts_of(option, urls.split(','))?;

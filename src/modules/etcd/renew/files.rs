@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::etcd::{self, Certificate, Flags, Term};
+use crate::etcd::{self, Certificate, Flags, Side, Term};
 use crate::modules::etcd::host::certificates::path_of;
 use crate::modules::etcd::host::facts::{Facts, PEM_CAP};
 use crate::modules::etcd::host::issued::{Issued, Subject, authority};
@@ -64,6 +64,17 @@ impl Slot {
     /// Whether it holds the certificate that peers see.
     pub(super) fn is_shown_to_peers(&self) -> bool {
         self.is("peer-cert-file")
+    }
+
+    /// Returns why a member with these options would reject the new certificate for its names, although it accepts the old one.
+    pub(super) fn rejected_by(&self, flags: &Flags) -> Option<String> {
+        let sides = [
+            (Side::Peers, ["peer-cert-file", "peer-client-cert-file"]),
+            (Side::Clients, ["cert-file", "client-cert-file"]),
+        ];
+        let used = sides.into_iter().filter(|(_, options)| options.iter().any(|option| self.is(option)));
+        let mut accepted = used.filter(|(side, _)| flags.rejects(*side, self.text().as_bytes()).is_none());
+        accepted.find_map(|(side, _)| flags.rejects(side, self.wanted.as_ref()?.as_bytes()))
     }
 
     pub(super) fn differs(&self) -> bool {
@@ -138,7 +149,11 @@ pub(super) async fn plan(
         }
         let old =
             slots.iter().find(|slot| slot.is(certificate)).and_then(|slot| slot.certificates().into_iter().next());
-        let issued = Issued::read(call, folder, usage, &subject(&host, old.as_ref(), &facts.flags)).await?;
+        let side = if certificate.starts_with("peer") { Side::Peers } else { Side::Clients };
+        let is_shared = slots.iter().any(|slot| slot.is(certificate) && slot.is("cert-file"));
+        let is_separate = !is_shared && !facts.flags.allowed_names(side).is_empty();
+        let subject = Subject { is_separate, ..subject(&host, old.as_ref(), &facts.flags) };
+        let issued = Issued::read(call, folder, usage, &subject).await?;
         if let Some(option) = urls {
             issued.names_hosts_of(option, addresses(&facts.flags, option).iter().map(String::as_str))?;
         }
@@ -166,7 +181,11 @@ pub(super) async fn plan(
         }
     }
     if slots.iter().all(|slot| slot.wanted.is_none()) {
-        return Err(refused(&host, "the member's options name no certificate files"));
+        return Err(refused(
+            &host,
+            "the member's options name no certificate files\n\
+             with `auto-tls` or `peer-auto-tls`, etcd makes new ones at its start if the folder `fixtures` in its data directory is gone",
+        ));
     }
     Ok(warnings)
 }
@@ -179,8 +198,9 @@ fn subject(host: &str, old: Option<&Certificate>, flags: &Flags) -> Subject {
     let mut names: BTreeSet<String> = urls.iter().filter_map(|url| etcd::host_of(url)).map(str::to_owned).collect();
     names.extend(old.iter().flat_map(|old| old.names.iter().cloned()));
     names.extend(old.iter().flat_map(|old| old.addresses.iter().map(ToString::to_string)));
-    let common_name = old.and_then(|old| old.common_name.clone()).unwrap_or_else(|| host.to_owned());
-    Subject { common_name, names }
+    // A certificate without a common name gets none: with authentication on, the gateway would reject it.
+    let common_name = old.map_or_else(|| host.to_owned(), |old| old.common_name.clone().unwrap_or_default());
+    Subject { common_name, names, is_separate: false }
 }
 
 /// Returns the URLs in an option, as etcd reads it.

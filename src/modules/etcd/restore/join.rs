@@ -19,7 +19,7 @@ impl Restore<'_> {
     /// Joins this host's member to those of `before`, all of which this run has restored.
     pub(super) async fn join(&self, before: &[String]) -> Result<Outcome, Failure> {
         let Some(change) = self.call.change.clone() else { return Ok(self.would()) };
-        let stopped = Stopped::gather(&self.call.probe, self.unit()).await?;
+        let stopped = Stopped::gather(self.call.fleet, &self.call.probe, self.unit()).await?;
         self.room(&stopped, false).await?;
         let restored = self.restored(before)?;
         let first = self.members(before).await?.into_iter().next();

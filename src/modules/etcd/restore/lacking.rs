@@ -6,8 +6,8 @@ use crate::etcd;
 use crate::modules::{Call, Failure};
 
 use super::archive::Backup;
-use crate::modules::etcd::host::facts::unit_name;
 use crate::modules::etcd::host::tool;
+use crate::modules::etcd::host::unit::unit_on;
 use crate::modules::etcd::release::Origin;
 
 /// Returns a refusal for each host that certainly lacks the tool; a host that does not answer is reported by its other checks.
@@ -15,19 +15,17 @@ async fn lacking(call: &Call<'_>, backup: &Backup) -> Vec<String> {
     if !backup.is_snapshot() || matches!(Origin::from_call(call), Ok(Origin::Releases(_))) {
         return Vec::new();
     }
-    let unit = unit_name(crate::modules::etcd::unit_of(call));
-    let ask = |host: String| {
-        let unit = unit.clone();
-        async move {
-            let probe = call.fleet.probe(&host).await.ok()?;
-            let program = probe.unit(&unit).await.ok()?.binary()?;
-            let said = probe.run(&[program.as_str(), "--version"]).await.ok()?;
-            let version = etcd::from_binary_output(&said.stdout).ok()?;
-            let name = tool::of_snapshots(&version);
-            let installed = tool::installed(&probe, &program, name, &version).await.ok()?;
-            let why = "it is not on the host";
-            installed.is_none().then(|| tool::lacking(&host, name, &version, &program, why).msg)
-        }
+    let unit = crate::modules::etcd::unit_of(call);
+    let ask = |host: String| async move {
+        let probe = call.fleet.probe(&host).await.ok()?;
+        let unit = unit_on(call.fleet, &probe, unit).await.ok()?;
+        let program = probe.unit(&unit).await.ok()?.binary()?;
+        let said = probe.run(&[program.as_str(), "--version"]).await.ok()?;
+        let version = etcd::from_binary_output(&said.stdout).ok()?;
+        let name = tool::of_snapshots(&version);
+        let installed = tool::installed(&probe, &program, name, &version).await.ok()?;
+        let why = "it is not on the host";
+        installed.is_none().then(|| tool::lacking(&host, name, &version, &program, why).msg)
     };
     join_all(call.fleet.hosts().into_iter().map(ask)).await.into_iter().flatten().collect()
 }

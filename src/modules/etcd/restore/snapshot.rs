@@ -47,7 +47,7 @@ impl Restore<'_> {
             let none = || refused(self.host(), "it is not a host of the play");
             (all.remove(self.host()).ok_or_else(none)?, cluster, raised)
         } else {
-            let stopped = Stopped::gather(&self.call.probe, self.unit()).await?;
+            let stopped = Stopped::gather(self.call.fleet, &self.call.probe, self.unit()).await?;
             // In a check run no host has been restored before.
             let restored = self.call.change.as_ref().map(|_| self.restored(before)).transpose()?;
             let (cluster, raised) = restored.map(|first| (first.initial_cluster, first.raised)).unwrap_or_default();

@@ -6,16 +6,16 @@ use futures_util::future::join_all;
 use semver::Version;
 
 use crate::etcd::{self, Flags, Rules};
-use crate::modules::{Call, Failure, refused};
+use crate::modules::{Call, Failure, Fleet, refused};
 use crate::remote::{Probe, RemotePath, UnitState};
 
 use super::archive::Backup;
 use super::start::FIRST_START;
 use crate::modules::etcd::host::config_file;
-use crate::modules::etcd::host::facts::unit_name;
 use crate::modules::etcd::host::next_start::{is_read, next_command};
 use crate::modules::etcd::host::program::version_of;
 use crate::modules::etcd::host::seen::Seen;
+use crate::modules::etcd::host::unit::unit_on;
 
 /// `$1` is the data directory, `$2` the log's or empty, `$3` the program. Prints both directories with links followed and what they are (two empty
 /// lines if no log is named), and each process of an etcd.
@@ -65,9 +65,9 @@ pub(super) struct Stopped {
 
 impl Stopped {
     /// Reads the settings from the host; refuses a member that runs, and one whose settings a restore cannot handle.
-    pub(super) async fn gather(probe: &Probe, unit: &str) -> Result<Self, Failure> {
+    pub(super) async fn gather(fleet: &dyn Fleet, probe: &Probe, unit: &str) -> Result<Self, Failure> {
         let host = probe.name();
-        let unit = unit_name(unit);
+        let unit = unit_on(fleet, probe, unit).await?;
         let state = probe.unit(&unit).await?;
         if !state.exists() || state.load_state() != "loaded" {
             return Err(refused(
@@ -185,7 +185,7 @@ fn directory(
 pub(super) async fn whole_cluster(call: &Call<'_>, backup: &Backup) -> Result<BTreeMap<String, Stopped>, Failure> {
     let unit = crate::modules::etcd::unit_of(call);
     let ask = |host: String| async move {
-        let stopped = async { Stopped::gather(&call.fleet.probe(&host).await?, unit).await }.await;
+        let stopped = async { Stopped::gather(call.fleet, &call.fleet.probe(&host).await?, unit).await }.await;
         (host, stopped)
     };
     let mut all = BTreeMap::new();

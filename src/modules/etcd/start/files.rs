@@ -39,6 +39,8 @@ pub(crate) struct Changing {
     pub(crate) before: String,
     /// Owner and mode, taken from the current file.
     pub(crate) attributes: Attributes,
+    /// Whether the names of the staged and the kept file start with a dot, so that no pattern in `EnvironmentFile=` matches them.
+    pub(crate) hides_copies: bool,
 }
 
 /// The files that change with the program on one host.
@@ -153,12 +155,17 @@ fn beside(dest: &RemotePath, suffix: &str) -> RemotePath {
 impl Changing {
     /// The path of the new file until the swap, with a name that systemd does not read.
     pub(crate) fn staged(&self) -> RemotePath {
-        beside(&self.wanted.dest, STAGED)
+        self.copy(STAGED)
     }
 
     /// The path at which the replaced file is kept.
     pub(crate) fn kept(&self) -> RemotePath {
-        beside(&self.wanted.dest, KEPT)
+        self.copy(KEPT)
+    }
+
+    fn copy(&self, suffix: &str) -> RemotePath {
+        let path = beside(&self.wanted.dest, suffix);
+        if self.hides_copies { path.parent().join(&format!(".{}", path.name())) } else { path }
     }
 
     /// The swap to the new text.
@@ -259,6 +266,6 @@ impl Changing {
         let fresh = Attributes { mode: Some(0o644), owner: Some("0".to_owned()), group: Some("0".to_owned()) };
         let (before, attributes) = before.unwrap_or_else(|| ("none".to_owned(), fresh));
         let want = wanted.text.as_ref().map_or_else(|| "none".to_owned(), |text| sha256(text.as_bytes()));
-        Self { want, wanted, before, attributes }
+        Self { want, wanted, before, attributes, hides_copies: false }
     }
 }

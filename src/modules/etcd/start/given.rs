@@ -55,6 +55,8 @@ pub(crate) struct Given {
     pub(crate) running: Flags,
     /// The command line of etcd itself, if the unit starts etcd through another command; the options in that command are not edited.
     pub(crate) launched: Option<Vec<String>>,
+    /// Whether the options are edited inside the text of a shell.
+    pub(crate) in_shell: bool,
     /// The version that the member is upgraded from, if it is known.
     pub(crate) leaves: Option<Version>,
 }
@@ -127,7 +129,8 @@ impl Given {
     fn parts(&self) -> Parts {
         let service = self.units.as_ref().ok().and_then(|files| {
             let mut service = ServiceText::of(self.specifiers.clone());
-            files.iter().try_for_each(|file| service.read(&file.text)).ok().map(|()| service)
+            files.iter().try_for_each(|file| service.read(&file.text)).ok()?;
+            if self.in_shell { service.inside_shell().map(|(_, inside)| inside) } else { Some(service) }
         });
         let of_text =
             service.as_ref().and_then(|text| Some((text.command().ok()?.to_vec(), text.environment().to_vec())));
@@ -404,6 +407,14 @@ impl Given {
             edits.add(self, &parts, said, stands, &becomes).map_err(|not| not.words(&mut BTreeSet::new()))?;
         }
         edits.made(self, &parts)
+    }
+
+    /// Returns these texts so that options are also edited inside `sh -c "…"`, if its words are those that the process has got.
+    pub(crate) fn through_shell(self) -> Self {
+        let inside = Self { in_shell: true, launched: None, ..self.clone() };
+        let parts = inside.parts();
+        let words = with_variables(&parts.command, &parts.environment).value;
+        if parts.service.is_some() && self.launched == Some(words) { inside } else { self }
     }
 
     /// Returns these texts for a member that is upgraded from that version.

@@ -38,6 +38,17 @@ pub(crate) fn is_drop_in(path: &RemotePath) -> bool {
     path.name().strip_prefix(NAME) == Some(".conf")
 }
 
+/// Returns the unit's environment files once this file is written or removed, if it is the drop-in and changes nothing else.
+pub(crate) fn environment_files(facts: &Facts, file: &Wanted) -> Option<Vec<(RemotePath, bool)>> {
+    let (drop_in, variables) = places(facts);
+    let is_last = facts.state.drop_ins().iter().all(|other| other.name() <= drop_in.name());
+    if file.dest != drop_in || !is_last || facts.flags.is_spoken(OPTION) {
+        return None;
+    }
+    let others = facts.state.environment_files().into_iter().filter(|(path, _)| *path != variables);
+    Some(others.chain(file.text.as_ref().map(|_| (variables.clone(), true))).collect())
+}
+
 /// Whether the drop-in has to repeat the command: a flag overrides the variable, and from 3.4 on etcd exits where both are set.
 pub(crate) fn lacks_command(facts: &Facts, file: &Wanted) -> bool {
     is_drop_in(&file.dest) && file.text.is_some() && facts.flags.is_spoken(OPTION)
@@ -52,7 +63,7 @@ pub(crate) fn with_command(command: &str) -> String {
 }
 
 /// Whether a file is one of the two.
-fn is_own(path: &RemotePath) -> bool {
+pub(crate) fn is_own(path: &RemotePath) -> bool {
     path.name().starts_with(NAME)
 }
 

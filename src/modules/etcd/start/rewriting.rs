@@ -104,7 +104,7 @@ pub(crate) async fn files(
     // A check run sees a member that was not upgraded to the versions in between.
     let between = hop.from.filter(|from| hop.running != Some(*from));
     let leaves = if between.is_some() { hop.running } else { hop.from };
-    let mut before = given(&call.probe, facts, all).await?.leaving(leaves);
+    let mut before = given(&call.probe, facts, all).await?.through_shell().leaving(leaves);
     let keep_v2 = call.flag(KEEP_V2.name);
     let is_between = between.is_some();
     if let Some(from) = between {
@@ -155,7 +155,7 @@ pub(crate) async fn walk(probe: &Probe, facts: &Facts, rules: &Rules, steps: &[S
         }
         let before = match at.take() {
             Some(before) => before,
-            None => given(probe, facts, &[]).await?,
+            None => given(probe, facts, &[]).await?.through_shell(),
         };
         let before = before.leaving(Some(&step.from));
         let after = before.rewritten(rules, &step.to, step.keep_v2);
@@ -213,7 +213,7 @@ async fn given(probe: &Probe, facts: &Facts, all: &[Wanted]) -> Result<Given, Fa
         Err(_) => facts.state.environment_files(),
     };
     let mut environment_files = Vec::new();
-    for (path, optional) in names {
+    for (path, optional) in facts.seen.expand(probe, &names, all).await? {
         let new = all.iter().any(|file| file.dest == path && file.text.is_some());
         if optional && !new && !matches!(facts.seen.content(probe, &path).await?, Content::Bytes(_)) {
             continue;
@@ -235,6 +235,7 @@ async fn given(probe: &Probe, facts: &Facts, all: &[Wanted]) -> Result<Given, Fa
         of_systemd: (argv, facts.state.environment()),
         running: facts.flags.clone(),
         launched: facts.launch.as_ref().map(|launch| launch.argv().to_vec()),
+        in_shell: false,
         leaves: None,
     })
 }

@@ -106,7 +106,5 @@ pub(crate) async fn specifiers(
     if !texts.any(Specifiers::may_ask_for_host) {
         return Ok(specifiers);
     }
-    let ran = probe.script("ask for the host's name", "exec uname -n", &[], None).await?;
-    let name = String::from_utf8_lossy(&ran.stdout).trim().to_owned();
-    Ok(if ran.success() { specifiers.on(&name) } else { specifiers })
+    Ok(probe.specifiers(specifiers, &facts.state).await?)
 }

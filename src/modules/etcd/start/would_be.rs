@@ -17,7 +17,7 @@ use crate::modules::etcd::host::config_file;
 use crate::modules::etcd::host::facts::Facts;
 use crate::modules::etcd::host::launch::newer;
 use crate::modules::etcd::host::next_start::{IDENTITY, is_read, same_options, stays_there};
-use crate::modules::etcd::host::seen::Seen;
+use crate::modules::etcd::host::seen::{Seen, is_pattern};
 use crate::modules::etcd::host::wanted::Wanted;
 use crate::modules::etcd::release::rules::rules;
 
@@ -27,6 +27,8 @@ struct Start {
     environment: Vec<(String, String)>,
     environment_files: Vec<(RemotePath, bool)>,
     kind: String,
+    /// Whether `command` is the one inside the text of a shell.
+    in_shell: bool,
 }
 
 impl Files {
@@ -60,15 +62,19 @@ impl Files {
         units.say_command(&call.probe, facts, &mut all).await?;
         let start = units.start(&call.probe, facts, &all).await?;
         let config = facts.config_file();
+        let read = facts.seen.expand(&call.probe, &start.environment_files, &all).await?;
         for file in all.iter().filter(|file| !units.owns(&file.dest) && file.text.is_some()) {
-            if config != Some(&file.dest) && !start.environment_files.iter().any(|(path, _)| *path == file.dest) {
+            if config != Some(&file.dest) && !read.iter().any(|(path, _)| *path == file.dest) {
                 return Err(refused(call.host, units.not_read(&file.dest, &start)));
             }
         }
         start.judge(&call.probe, facts, (rules, hop.from, target), &all).await?;
         let mut files = Self { rewritten, ..Self::default() };
+        let has_pattern =
+            start.environment_files.iter().chain(&facts.state.environment_files()).any(|(path, _)| is_pattern(path));
         for file in &all {
-            files.changing.extend(differs(call, &units, file).await?);
+            let hides_copies = has_pattern && !often::is_own(&file.dest);
+            files.changing.extend(differs(call, &units, file).await?.map(|file| Changing { hides_copies, ..file }));
         }
         if files.changing.iter().any(|file| file.wanted.dest == *units.fragment()) {
             others::file_is_its_own(&call.probe, facts, units.fragment()).await?;
@@ -160,19 +166,21 @@ impl Units {
     /// Returns the settings with which the unit would start its program.
     async fn start(&self, probe: &Probe, facts: &Facts, all: &[Wanted]) -> Result<Start, Failure> {
         if !self.changes() {
-            let starts = facts.state.exec_start();
-            return Ok(Start {
-                command: starts.first().map(|start| start.argv.clone()).unwrap_or_default(),
-                environment: facts.state.environment(),
-                environment_files: facts.state.environment_files(),
-                kind: facts.state.kind().to_owned(),
-            });
+            return Ok(Start::of_systemd(facts));
         }
         is_read(probe, &facts.unit, &facts.state).await?;
-        let now = service(probe, facts, &self.now(), &[]).await?;
-        if now.has_specifiers() {
-            as_systemd_reads_it(probe, facts, &now)?;
+        // A reload expands specifiers again, and the host's name may have changed since the last one.
+        let now = service(probe, facts, &self.now(), &[]).await;
+        if let Some(now) = now.as_ref().ok().filter(|now| now.has_specifiers() && now.command().is_ok()) {
+            as_systemd_reads_it(probe, facts, now)?;
         }
+        // If only an environment file comes or goes, systemd's answer still holds, and no text has to be understood.
+        if let [file] = all.iter().filter(|file| self.owns(&file.dest)).collect::<Vec<_>>().as_slice()
+            && let Some(environment_files) = often::environment_files(facts, file)
+        {
+            return Ok(Start { environment_files, ..Start::of_systemd(facts) });
+        }
+        let now = now?;
         let then = service(probe, facts, &self.then(), all).await?;
         let other = now.other_surroundings(&then);
         if !other.is_empty() {
@@ -181,6 +189,14 @@ impl Units {
                 other.join(", ")
             );
             return Err(refused(probe.name(), what));
+        }
+        if let (Some((before, old)), Some((after, new))) = (now.inside_shell(), then.inside_shell())
+            && let (Ok(old), Ok(new)) = (old.command(), new.command())
+            && facts.launch.is_some()
+            && old != new
+            && (before, old.first()) == (after, new.first())
+        {
+            return Ok(Start { in_shell: true, ..Start::with_command(&then, new) });
         }
         Start::of_text(probe.name(), facts, &then)
     }
@@ -229,12 +245,28 @@ impl Start {
             );
             return Err(refused(host, what));
         }
-        Ok(Self {
+        Ok(Self::with_command(then, command))
+    }
+
+    fn with_command(service: &ServiceText, command: &[String]) -> Self {
+        Self {
             command: command.to_vec(),
-            environment: then.environment().to_vec(),
-            environment_files: then.environment_files().to_vec(),
-            kind: then.kind().to_owned(),
-        })
+            environment: service.environment().to_vec(),
+            environment_files: service.environment_files().to_vec(),
+            kind: service.kind().to_owned(),
+            in_shell: false,
+        }
+    }
+
+    /// Returns the settings as systemd reports them.
+    fn of_systemd(facts: &Facts) -> Self {
+        Self {
+            command: facts.state.exec_start().into_iter().next().map(|start| start.argv).unwrap_or_default(),
+            environment: facts.state.environment(),
+            environment_files: facts.state.environment_files(),
+            kind: facts.state.kind().to_owned(),
+            in_shell: false,
+        }
     }
 }
 
@@ -269,16 +301,16 @@ async fn service_of(probe: &Probe, facts: &Facts, texts: &[(RemotePath, String)]
 /// Checks that texts that systemd has read mean the same to systemd: it may, for example, know the host by an earlier name.
 fn as_systemd_reads_it(probe: &Probe, facts: &Facts, now: &ServiceText) -> Result<(), Failure> {
     let sorted = |pairs: &[(String, String)]| pairs.iter().cloned().collect::<BTreeMap<_, _>>();
-    let argv = facts.state.exec_start().into_iter().next().map(|start| start.argv).unwrap_or_default();
-    let same = now.command().is_ok_and(|command| command == argv)
-        && sorted(now.environment()) == sorted(&facts.state.environment())
-        && now.environment_files() == facts.state.environment_files();
+    let same =
+        now.command().is_ok_and(|command| facts.state.exec_start().first().is_some_and(|start| start.is(command)))
+            && sorted(now.environment()) == sorted(&facts.state.environment())
+            && now.environment_files() == facts.state.environment_files();
     if same {
         return Ok(());
     }
     let what = format!(
         "{}: its files have specifiers (%) or comments inside a continued line, and quorate reads them differently from systemd\n\
-         quorate starts only what it fully understands; write this in a simpler form",
+         if the host's name has changed, run `systemctl daemon-reload`; otherwise write the values in place of the specifiers, and move the comments",
         facts.unit
     );
     Err(refused(probe.name(), what))
@@ -310,7 +342,7 @@ impl Start {
     ) -> Result<(), Failure> {
         let (host, unit) = (probe.name(), &facts.unit);
         let mut environment: BTreeMap<String, String> = self.environment.iter().cloned().collect();
-        for (path, optional) in &self.environment_files {
+        for (path, optional) in &facts.seen.expand(probe, &self.environment_files, all).await? {
             let new = all.iter().any(|file| file.dest == *path && file.text.is_some());
             if *optional && !new && !matches!(facts.seen.content(probe, path).await?, Content::Bytes(_)) {
                 continue;
@@ -319,6 +351,18 @@ impl Start {
             environment.extend(environment_of(&text).certain().map_err(|why| unclear(probe, path, &why))?);
         }
         let (argv, environment) = match &facts.launch {
+            Some(launch) if self.in_shell => {
+                let argv = with_variables(&self.command, &environment).value;
+                if let Some(word) =
+                    argv.iter().find(|word| !ServiceText::is_literal(word) && !launch.argv().contains(word))
+                {
+                    let what = format!(
+                        "ExecStart of {unit}: the shell may change `{word}`; set that option in an environment file"
+                    );
+                    return Err(refused(host, what));
+                }
+                (argv, launch.start(probe, facts, environment).await?.1)
+            }
             Some(launch) => launch.start(probe, facts, environment).await?,
             None => {
                 let argv = with_variables(&self.command, &environment);

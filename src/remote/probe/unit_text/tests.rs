@@ -80,7 +80,7 @@ fn unclear_unit_text_is_refused() {
         "ExecStart=/bin/a \\x41",
         "ExecStart=/bin/a ; /bin/b",
         "ExecStart=/bin/a \\",
-        "EnvironmentFile=/etc/*.env",
+        "EnvironmentFile=/etc/a.env /etc/b.env",
         "EnvironmentFile=etcd",
         "EnvironmentFile=/etc/%n",
         "Environment=A",
@@ -105,4 +105,16 @@ fn a_changed_user_or_view_of_the_files_is_detected() {
     let then = service("User=etcd\nUser=root\nWorkingDirectory=/x\nLimitNOFILE=2").unwrap();
     assert_eq!(now.other_surroundings(&then), ["User", "WorkingDirectory"]);
     assert!(now.other_surroundings(&now.clone()).is_empty());
+}
+
+#[test]
+fn only_a_plain_command_is_read_inside_a_shell() {
+    let inside = |text: &str| service(&format!("ExecStart=/bin/bash -c \"{text}\"")).unwrap().inside_shell();
+    let (before, plain) = inside(r#"N=$(nproc) exec /bin/etcd --name=\"${NAME}\" --debug"#).unwrap();
+    assert_eq!(before, ["/bin/bash", "N=$(nproc)", "exec"]);
+    assert_eq!(plain.command().unwrap(), ["/bin/etcd", "--name=${NAME}", "--debug"]);
+    for text in ["A=1; /bin/etcd", "/bin/etcd >/log", "/bin/etcd --name=$(hostname)", "/bin/etcd $MORE", "/bin/etcd *"]
+    {
+        assert!(inside(text).is_none(), "{text}");
+    }
 }

@@ -13,8 +13,12 @@ fn judged(new: &str, before: &str, meanwhile: &str) -> (TransactionEnd, String, 
         path: path(folder.path().join(name).to_str().unwrap()),
         holds: holds.into(),
     };
-    transaction.judged =
-        vec![file("variables", &sum), file("none", "none"), file("changed", &transaction.swaps[1].before)];
+    transaction.judged = vec![
+        file("variables", &sum),
+        file("none", "none"),
+        file("var*", "pattern"),
+        file("changed", &transaction.swaps[1].before),
+    ];
     let at = |script: &str| script.replace('@', &format!("{}/", folder.path().display()));
     assert!(std::process::Command::new("sh").args(["-ec", &at(before)]).status().unwrap().success());
     let mark = folder.path().join("started");
@@ -43,6 +47,7 @@ fn a_start_with_unchanged_files_is_performed() {
 fn nothing_is_stopped_after_a_checked_file_has_changed() {
     let cases = [
         ("echo x >@variables", "@variables was changed by someone else since it was checked: expected "),
+        ("echo x >@various", "@var* matches more files than when it was checked: @various"),
         ("rm @variables", "@variables was changed by someone else since it was checked: expected "),
         ("echo x >@none", "@none was changed by someone else since it was checked: expected none, found "),
         ("mkdir @none", "@none was changed by someone else since it was checked: expected none, found other"),

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use semver::Version;
 
-use crate::etcd::{self, MemberView, Rules, WalIdentity};
+use crate::etcd::{self, Health, MemberView, Rules, Side, WalIdentity};
 use crate::events::Kind;
 use crate::modules::{Call, Failure, NOT_ASKED};
 
@@ -83,6 +83,17 @@ impl Facts {
         }
     }
 
+    /// Returns why the member does not serve, if that is certain: not if quorate merely cannot ask it, and not under an alarm, which no restart removes.
+    pub(crate) async fn outage(&self) -> Option<String> {
+        let error = self.client.read().await.err()?;
+        let (failure, health, view) = tokio::join!(self.why(error), self.client.health(), self.client.view());
+        let is_unknown = failure.lost || is_not_asked(&failure) || matches!(health, Ok(Health::Healthy));
+        if is_unknown || view.is_ok_and(|view| view.read.is_ok() || !view.alarms.is_empty()) {
+            return None;
+        }
+        Some(failure.msg.trim_start_matches(&format!("{}: ", self.host())).to_owned())
+    }
+
     async fn judged(&self, told: Result<MemberView, ClientError>) -> Result<MemberView, Failure> {
         let view = match told {
             Ok(view) => view,
@@ -117,13 +128,30 @@ impl Facts {
             return not_asked(refused(&host, error));
         }
         if error.refused() {
-            let what = refused(&host, error);
-            return if self.listens().await { not_asked(what) } else { what };
+            if self.listens().await {
+                return not_asked(refused(
+                    &host,
+                    format!(
+                        "{error}; the port is open, so check that sshd allows tunnels to it (`AllowTcpForwarding`, `PermitOpen`)"
+                    ),
+                ));
+            }
+            return refused(
+                &host,
+                format!("{}: connection refused: etcd is not running, or does not listen yet", self.client.url()),
+            );
         }
         // The first releases lack some of these requests; then the reason is the release, not the missing answer.
         let Ok(version) = self.client.version().await else { return refused(&host, error) };
         if self.flags.lacks_gateway(&version.server) {
             return not_asked(self.without_gateway(&version.server));
+        }
+        if self.client.secure()
+            && error.to_string().contains("connection error")
+            && matches!(self.client.health().await, Ok(Health::Healthy))
+        {
+            let advice = "the member is healthy, but its gateway cannot connect to it: give the member a certificate that it also accepts from clients";
+            return not_asked(refused(&host, format!("{error}\n{advice}")));
         }
         match etcd::may_be_left(Rules::built_in(), &version.server) {
             Err(refusal) => refused(&host, format!("{refusal}\n{error}")),
@@ -140,6 +168,11 @@ impl Facts {
 
     /// Describes a handshake error, with advice if the member requires a client certificate and has none itself.
     fn without_certificate(&self, error: &ClientError) -> String {
+        if let Some((option, names)) = self.flags.allowed_names(Side::Clients).first() {
+            return format!(
+                "{error}\nthe member accepts only clients named `{names}` (`{option}`): set such a certificate with `etcd_client_cert` and `etcd_client_key`"
+            );
+        }
         if self.pair == Pair::Operators || self.client.shows_clients_certificate() {
             return error.to_string();
         }

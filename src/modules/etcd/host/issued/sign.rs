@@ -34,10 +34,12 @@ const DAYS: i64 = 365;
 /// What a new certificate is for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Subject {
-    /// The common name, which may be the name of a user.
+    /// The common name, which may be the name of a user; empty for none.
     pub(crate) common_name: String,
     /// Host names and addresses.
     pub(crate) names: BTreeSet<String>,
+    /// Whether the host's general certificate cannot serve in its place.
+    pub(crate) is_separate: bool,
 }
 
 /// How an authority may sign, by its key, with the object identifier of each (RFC 5758, RFC 8410, RFC 4055).
@@ -50,6 +52,7 @@ const SIGNATURES: [(SignatureScheme, &str); 5] = [
 ];
 const RSA: &str = "1.2.840.113549.1.1.11";
 const COMMON_NAME: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.4.3");
+const ORGANIZATION: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.4.10");
 /// What the certificates are for: servers and clients (RFC 5280, section 4.2.1.12).
 const PURPOSES: [ObjectIdentifier; 2] =
     [ObjectIdentifier::new_unwrap("1.3.6.1.5.5.7.3.1"), ObjectIdentifier::new_unwrap("1.3.6.1.5.5.7.3.2")];
@@ -97,8 +100,13 @@ fn body(
     let serial = SerialNumber::<x509_cert::certificate::Rfc5280>::new(ulid::Ulid::generate().to_bytes().as_slice())?;
     // Clocks of hosts may be behind by some hours.
     let validity = [moment(now, -1)?.to_der()?, moment(now, DAYS)?.to_der()?];
-    let common_name = [COMMON_NAME.to_der()?, Utf8StringRef::new(&subject.common_name)?.to_der()?];
-    let name = sequence(&[Any::new(Tag::Set, sequence(&common_name)?)?.to_der()?])?;
+    let (kind, text) = if subject.common_name.is_empty() {
+        (ORGANIZATION, "etcd")
+    } else {
+        (COMMON_NAME, subject.common_name.as_str())
+    };
+    let only_part = [kind.to_der()?, Utf8StringRef::new(text)?.to_der()?];
+    let name = sequence(&[Any::new(Tag::Set, sequence(&only_part)?)?.to_der()?])?;
     let extensions = sequence(&extensions(issuer, &subject.names, &Name::from_der(&name)?)?)?;
     sequence(&[
         part(0, 2u8.to_der()?)?,
@@ -185,7 +193,7 @@ mod tests {
     fn a_signed_certificate_fits_its_key_authority_and_names() {
         let folder = tempfile::tempdir().unwrap();
         let names = ["10.0.0.1", "::1", "etcd1.example.org"].map(str::to_owned).into_iter().collect();
-        let subject = Subject { common_name: "Jörg, etcd1".to_owned(), names };
+        let subject = Subject { common_name: "Jörg, etcd1".to_owned(), names, is_separate: false };
         for kind in ["ec:P-256", "ec:P-384", "ec:P-521", "ed25519", "rsa:2048"] {
             let (new, curve) = kind.split_once(':').filter(|(name, _)| *name == "ec").unwrap_or((kind, ""));
             let curve = format!("ec_paramgen_curve:{curve}");
@@ -208,6 +216,8 @@ mod tests {
                 &["verify", "-x509_strict", "-purpose", "sslserver", "-CAfile", "ca.pem", "new.pem"],
             );
             openssl(folder.path(), &["pkey", "-check", "-noout", "-in", "new.key"]);
+            let (unnamed, _) = sign(&ca, &key, &Subject::default(), Timestamp::now()).unwrap();
+            assert_eq!(crate::etcd::certificates(unnamed.as_bytes()).unwrap()[0].common_name, None);
             assert!(sign(&ca, "no key", &subject, Timestamp::now()).is_err());
             assert!(sign("no certificate", &key, &subject, Timestamp::now()).is_err());
         }

@@ -28,6 +28,7 @@ fn given(units: &[(&str, &str)], environment: &[(&str, &str)]) -> Given {
         of_systemd: (Vec::new(), Vec::new()),
         running: Flags::default(),
         launched: None,
+        in_shell: false,
         leaves: None,
     };
     let commands = units.iter().flat_map(|(_, text)| other_commands(text));
