@@ -12,8 +12,8 @@ use crate::remote::{Probe, RemotePath, UnitState};
 use super::history::History;
 use super::judge::Count;
 use super::look::Described;
-use super::permission::PATIENCE;
 use super::seen::{Life, Seat, Seen};
+use super::turn::PATIENCE;
 use super::units;
 
 /// The pause between two questions.
@@ -55,6 +55,7 @@ impl Described {
         if self.host_is_back(wish, on, is_early).await? == After::Stopped {
             return Ok(After::Stopped);
         }
+        history.lock().mended = None;
         history.lock().back.insert(on.host.clone(), Instant::now());
         let hosts = self.hosts_of(wish.fleet, &on.host)?;
         let is_due = |early: &mut OnHost| !is_early && hosts.contains(&early.host.as_str());

@@ -1,7 +1,7 @@
 //! Commands that run on a member before it stops and after it has started. A file on the host says that a member is drained, so that a later run
 //! revives it if this one is killed in between.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 
 use parking_lot::Mutex;
 
@@ -19,8 +19,8 @@ const NOTE: &str = r#"umask 022; mkdir -p /var/lib/quorate/drained && : >"/var/l
 /// Forgets that.
 const FORGET: &str = r#"for name; do rm -f "/var/lib/quorate/drained/$name"; done; rmdir /var/lib/quorate/drained /var/lib/quorate 2>/dev/null; true"#;
 
-/// The members that this run has drained, by mark and host.
-type Drained = Mutex<HashSet<(String, String)>>;
+/// The members that this run has drained, by mark and host, and whether each was healthy until then.
+type Drained = Mutex<HashMap<(String, String), bool>>;
 
 /// Emits an event.
 pub(super) type Say<'a> = &'a (dyn Fn(Kind) -> Result<(), Failure> + Send + Sync);
@@ -49,15 +49,20 @@ impl Member<'_> {
         }
         let ran = self.act(&line, "drain", say, Some(&seen.seat)).await?;
         if ran {
-            self.fleet.kept().of::<Drained>().lock().insert((mark(&self.of.name, &seen.seat), self.host.to_owned()));
+            self.fleet
+                .kept()
+                .of::<Drained>()
+                .lock()
+                .insert((mark(&self.of.name, &seen.seat), self.host.to_owned()), seen.is_healthy());
         }
         Ok(ran)
     }
 
-    /// Whether the member is drained, and by this run.
-    pub(super) fn is_drained_by_run(&self, seen: &Seen) -> bool {
-        let drained = self.fleet.kept().of::<Drained>();
-        seen.is_drained && drained.lock().contains(&(mark(&self.of.name, &seen.seat), self.host.to_owned()))
+    /// If the member is drained, and by this run: whether it was healthy until then.
+    pub(super) fn health_before_drain(&self, seen: &Seen) -> Option<bool> {
+        let (drained, key) =
+            (self.fleet.kept().of::<Drained>(), (mark(&self.of.name, &seen.seat), self.host.to_owned()));
+        drained.lock().get(&key).copied().filter(|_| seen.is_drained)
     }
 
     /// Runs the command that brings the member back into service, if there is one.

@@ -14,6 +14,8 @@ use crate::modules::guard::OnHost;
 pub(super) struct History {
     /// When a member was last back, by host.
     pub(super) back: HashMap<String, Instant>,
+    /// The unhealthy member that was last allowed to stop, and when.
+    pub(super) mended: Option<(OnHost, Instant)>,
     /// Broken members that were restarted while too few others worked for a majority, and more broken ones waited. They may not be able to serve
     /// before these have had their turns.
     pub(super) early: Vec<OnHost>,

@@ -193,6 +193,7 @@ impl Described {
             let named = |members: Vec<Seen>| {
                 let cluster = members.first().map_or("", |seen| &seen.seat.cluster);
                 let cluster = cluster.strip_prefix(&of.place.to_string()).unwrap_or(cluster).trim_start();
+                let cluster = if of.cluster.is_none() && cluster == self.name { "" } else { cluster };
                 (format!("{} {cluster}", self.name).trim_end().to_owned(), Ok(members))
             };
             match async { self.ask_all(fleet, &self.seats(fleet, &hosts, known).await?).await }.await {

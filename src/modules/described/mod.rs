@@ -19,6 +19,7 @@ mod shipped;
 mod status;
 #[cfg(test)]
 mod tests;
+mod turn;
 mod units;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};

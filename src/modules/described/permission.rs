@@ -2,118 +2,21 @@
 
 use std::time::{Duration, Instant};
 
-use super::description::Description;
 use super::drain::Say;
 use super::history::History;
 use super::judge::{self, Count, No};
 use super::look::{Described, has};
-use super::seen::{Life, Seen};
-use crate::events::{Fault, Kind, Verdict};
-use crate::modules::guard::shutdowns::{Stops, warn};
+use super::seen::Seen;
+use super::turn::{PATIENCE, Turn, Wait};
+use crate::events::{Fault, Kind};
+use crate::modules::guard::shutdowns::warn;
 use crate::modules::guard::waits::{gave_up, unless_stopped};
 use crate::modules::guard::{Choice, OnHost, Wish};
 use crate::modules::{Failure, Fleet};
 use crate::playbook::TaskOrder;
 
-/// How long a member that is not healthy may take to become so before the guard decides.
-pub(super) const PATIENCE: Duration = Duration::from_secs(30);
-/// How long a reason must hold that the description calls lasting. Other members may ask for their turns meanwhile.
-const LASTING: Duration = Duration::from_secs(15);
 /// The pause between two looks at all members.
 const PAUSE: Duration = Duration::from_secs(1);
-
-/// Members that are to stop together, with their clusters.
-struct Turn<'a> {
-    on: &'a OnHost,
-    of: &'a Description,
-    clusters: Vec<&'a [Seen]>,
-}
-
-/// Why members may stop, and the hosts that go down later.
-type Yes = (String, Vec<(String, String)>);
-
-impl Turn<'_> {
-    fn members(&self) -> impl Iterator<Item = &Seen> {
-        self.clusters.iter().flat_map(|members| members.iter())
-    }
-
-    fn choice(&self, may: bool, reason: String) -> Choice {
-        let fault = self.clusters.iter().map(|members| judge::fault(members, self.of.stay)).reduce(Fault::gravest);
-        Choice { host: self.on.host.clone(), verdict: Verdict { may, reason }, fault: fault.unwrap_or(Fault::Failed) }
-    }
-
-    /// Decides for all clusters. `left` is the number of stops that are still to come.
-    fn verdict(&self, left: usize, waited: Duration, is_drained: bool) -> Result<Yes, No> {
-        let (mut reasons, mut later) = (Vec::new(), Vec::new());
-        for members in &self.clusters {
-            later.extend(judge::none_leaves(
-                members,
-                self.on,
-                self.of.stay,
-                Stops { left, back: self.of.catch_up_timeout },
-            )?);
-            let are_healthy = members.iter().all(|seen| seen.seat.is_among(self.on) || seen.is_healthy());
-            reasons.push(match judge::may_stop(members, self.on, self.of.stay) {
-                // The member is not healthy because it was drained.
-                Err(No::Itself(_)) if is_drained => {
-                    format!("drained; {} others are healthy", if are_healthy { "all" } else { "enough" })
-                }
-                Err(No::Itself(why)) if waited >= PATIENCE => {
-                    format!(
-                        "it goes first, since {} is not healthy: {why}",
-                        if are_healthy { "only this member" } else { "it" }
-                    )
-                }
-                other => other?,
-            });
-        }
-        reasons.dedup();
-        Ok((reasons.join("; "), later))
-    }
-
-    /// For how long the answer may still become yes. `started` is when the guard was asked.
-    fn patience(&self, no: &No, history: &History, started: Instant) -> Duration {
-        // A member that has given its data to a restarted one has to catch up in turn.
-        let has_restarted = |seen: &Seen| {
-            history
-                .back
-                .get(&seen.seat.host)
-                .is_some_and(|at| started.saturating_duration_since(*at) < self.of.catch_up_timeout)
-        };
-        let recovers = self.members().any(has_restarted) && self.members().all(|seen| seen.life == Life::Runs);
-        match no {
-            No::TooFew(_) | No::Leaves(_) => Duration::ZERO,
-            No::Others(_) if recovers => self.of.catch_up_timeout.max(PATIENCE),
-            No::Others(_) | No::Itself(_) => PATIENCE,
-            No::Needed(unmet) if unmet.lasts => self.of.catch_up_timeout.min(LASTING),
-            No::Needed(_) => self.of.catch_up_timeout,
-        }
-    }
-
-    /// Returns the reason for the operator when the wait is over. Nothing is wrong with a cluster that only needs the member.
-    fn last_word(&self, no: &No) -> String {
-        match no {
-            No::Needed(unmet) if self.members().all(Seen::is_healthy) => {
-                format!("{}; all {} members serve", unmet.why, self.members().count())
-            }
-            No::Others(why) if self.members().any(|seen| seen.seat.is_among(self.on) && !seen.is_healthy()) => format!(
-                "{why}; {} is not healthy either, but may still serve clients or have a vote: mend the others first, or set `quorate_guard: none` for the repair",
-                self.on.host
-            ),
-            No::Others(why) => format!("{why}; {} may stop once that is mended", self.on.host),
-            other => other.reason().to_owned(),
-        }
-    }
-
-    /// Whether the members are broken, and others too that wait and without which there is no majority.
-    fn is_early(&self, waiting: &[OnHost]) -> bool {
-        self.clusters.iter().any(|members| {
-            let is_broken = |on: &OnHost| members.iter().any(|seen| seen.life != Life::Runs && seen.seat.is_among(on));
-            let Count { left, own, must, .. } = Count::of(members, Some(self.on), self.of.stay);
-            left + own < must && is_broken(self.on) && waiting.iter().any(|other| other != self.on && is_broken(other))
-        })
-    }
-}
 
 impl Described {
     /// Waits until one of the waiting hosts may stop its members, or the answer is certainly no. Prepares the members for their stop.
@@ -146,7 +49,7 @@ impl Described {
         let (Wish { fleet, say, .. }, Some(first)) = (wish, wish.waiting.first()) else {
             return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
         };
-        let (started, mut said, history) = (Instant::now(), String::new(), History::of(fleet, &self.name));
+        let (mut wait, mut said, history) = (Wait::new(), String::new(), History::of(fleet, &self.name));
         let mut is_complete = false;
         loop {
             let asked = Instant::now();
@@ -156,7 +59,7 @@ impl Described {
             for on in &waiting {
                 let by_run = |seen: &&Seen| {
                     seen.seat.is_among(on)
-                        && self.member_of(fleet, seen).is_ok_and(|member| member.is_drained_by_run(seen))
+                        && self.member_of(fleet, seen).is_ok_and(|member| member.health_before_drain(seen).is_some())
                 };
                 if drained.is_empty() {
                     drained.extend(members.iter().filter(by_run).cloned());
@@ -168,7 +71,12 @@ impl Described {
             let is_own = |members: &&[Seen]| {
                 members.iter().any(|seen| seen.seat.is_among(on) || (seen.lost.is_some() && seen.seat.host == on.host))
             };
+            let was_healthy = |seen: &&Seen| {
+                seen.seat.is_among(on)
+                    && self.member_of(fleet, seen).is_ok_and(|member| member.health_before_drain(seen) == Some(true))
+            };
             let turn = Turn {
+                drained: members.iter().filter(was_healthy).map(|seen| &seen.seat).collect(),
                 on,
                 of: self.member(fleet, &on.host)?.of,
                 clusters: clusters.iter().map(Vec::as_slice).filter(is_own).collect(),
@@ -189,12 +97,21 @@ impl Described {
                     continue;
                 }
             }
-            let waited = started.elapsed();
-            let no = match turn.verdict(waiting.len(), waited, !drained.is_empty()) {
+            // Another guard of the host may have been asked since this one agreed to a repair.
+            let is_mended =
+                history.lock().mended.as_ref().is_some_and(|(mended, at)| mended == on && at.elapsed() < PATIENCE);
+            let mut verdict = turn.verdict(waiting.len(), is_mended || !drained.is_empty());
+            let waited = verdict.as_ref().err().map(|no| wait.note(&on.host, no)).unwrap_or_default();
+            if matches!(verdict, Err(No::Itself(_))) && waited >= PATIENCE {
+                history.lock().mended = Some((on.clone(), Instant::now()));
+                verdict = turn.verdict(waiting.len(), true);
+            }
+            let no = match verdict {
                 Ok((reason, later)) => {
                     warn(fleet, later, say)?;
                     // What drains a member takes its time, so the others are asked again.
                     if self.prepare(wish, &turn, drained).await? {
+                        wait = Wait::new();
                         continue;
                     }
                     let early = &mut history.lock().early;
@@ -208,7 +125,7 @@ impl Described {
                 // One of them may be able to stop now.
                 return Err(gave_up(no.reason()));
             }
-            if waited >= turn.patience(&no, &history.lock(), started) {
+            if waited >= turn.patience(&no, &history.lock(), &wait) {
                 return Ok(turn.choice(false, turn.last_word(&no)));
             }
             if said != no.reason() {

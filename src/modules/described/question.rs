@@ -71,7 +71,7 @@ impl Member<'_> {
             let text = format!("a command of `ask` is missing on this host: {}", ran.words());
             return Err(self.wrong(&Problem::new(&node.place, text)));
         }
-        if ran.cut && !(self.of.healthy.is_empty() && self.of.may_stop.is_empty()) {
+        if ran.cut && !self.of.may_stop.is_empty() {
             // What speaks against a stop may be in the rest.
             return Ok(Err("the answer has more than 1 MiB; let `ask` print only the lines that matter".to_owned()));
         }

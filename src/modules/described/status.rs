@@ -3,8 +3,8 @@
 use super::description::Description;
 use super::judge::{self, No};
 use super::look::Described;
-use super::permission::PATIENCE;
 use super::seen::{Life, Seen};
+use super::turn::PATIENCE;
 use crate::modules::guard::shutdowns::Stops;
 use crate::modules::guard::whole_host::WholeHost;
 use crate::modules::guard::{Cluster, Member, Wish};
