@@ -48,7 +48,7 @@ quorate_guards:
         echo "sasl.mechanism=${mechanism:=GSSAPI}"
         jaas=$(words cmdline | sed -n 's/^-Djava.security.auth.login.config==*//p' | tail -n 1)
         [ -z "$jaas" ] || { sed '/^[[:space:]]*\/\//d' "$jaas" | tr '\r\n' '  '; echo; } | sed -nE 's/\\/&&/g; s/.*KafkaServer *[{] *(("[^"]*"|[^";])*;).*/sasl.jaas.config=\1/p'
-        { lines; lines | sed -n "s/^$prefix\($mechanism\.\)\?//Ip"; } | grep -E '^(ssl\.|sasl\.(jaas|kerberos|login|client|oauthbearer)|config\.providers)'
+        { lines; lines | sed -n "s/^$prefix\($mechanism\.\)\?//Ip"; } | sed -nE '/^(ssl\.|sasl\.(jaas|kerberos|login|client|oauthbearer)|config\.providers)/p'
       }
       as=${pid:+runuser -u $(stat -c %U /proc/$pid) --}
       {% if kafka_bootstrap_server is defined %}
@@ -80,7 +80,8 @@ quorate_guards:
     ask: |
       fails() {
         [ $2 != 127 ] || { cat "$work/$1.err" >&2; exit 127; }
-        echo "sick kafka-$1 $server: $(cat "$work/$1.err" "$work/$1" 2>/dev/null | grep -m 1 -E 'Exception|Error|cat:|option' | sed 's/.*Exception: //' | cut -c -160)" \
+        said=$(cat "$work/$1" "$work/$1.err" 2>/dev/null | grep -m 1 -E 'Exception|Error' || tail -n 1 "$work/$1.err")
+        echo "sick kafka-$1 $server: $(echo "${said:-exit code $2}" | sed 's/.*Exception: //' | cut -c -160)" \
           '(`kafka_bootstrap_server` and `kafka_command_config` set another address and login)'
         exit
       }
@@ -91,7 +92,7 @@ quorate_guards:
         # The file may have changed since the server read it.
         tool topics --describe || {
           code=$? first=$(fails topics $code) || exit
-          case $server:$(protocol "$name") in *:9092:PLAINTEXT) false ;; *) (server='--bootstrap-server localhost:9092' && login() { :; } && tool topics --describe) ;; esac ||
+          case $server:$(protocol "$name") in *' localhost:9092:PLAINTEXT') false ;; *) (server='--bootstrap-server localhost:9092' && login() { :; } && tool topics --describe) ;; esac ||
             { echo "$first"; exit; }
         }
         touch "$work/own"

@@ -24,7 +24,7 @@ quorate_guards:
               only_few => Few =/= [] andalso length(Running) =:= length(All) andalso Try(fun() -> lists:all(HasFew, Critical()) end, false),
               drained => Try(fun() -> rabbit_maintenance:is_being_drained_local_read(node()) end, false)}
         end,
-        io:format("~ts~n", [rabbit_json:encode(State)]).') || exit
+        io:format("~s~n", [rabbit_json:encode(State)]).') || exit
       check() { rabbitmq-diagnostics -q "check_if_node_is_$1_critical" >&2 && echo false || echo true; }
       quorum=false mirror=false
       case $node in *'"serves":true'*) quorum=$(check quorum) ;; esac
