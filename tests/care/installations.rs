@@ -53,7 +53,7 @@ fn looks_after_a_cluster_with_passwords_that_allows_only_named_clients() {
     play("etcd-remove.yml", "member=etcd3").ended(0);
 }
 
-/// Each host has its own unit, with specifiers and a pattern. The cluster is idle, and compacted up to its newest revision.
+/// Each host has its own unit, with specifiers and a pattern.
 #[test]
 #[ignore = "scripts/test --all"]
 fn upgrades_units_with_their_own_names_specifiers_and_patterns() {
@@ -67,14 +67,8 @@ fn upgrades_units_with_their_own_names_specifiers_and_patterns() {
         sed -i 's|^EnvironmentFile.*|EnvironmentFile=/etc/etcd.d/*\nEnvironment=ETCD_NAME=%m ALL='$all'|; s/--election/--proxy-dial-timeout=9 &/' $unit
         systemctl daemon-reload; systemctl enable -q --now $unit";
     all_said(&lab, script);
-    said(
-        &lab,
-        "etcd1",
-        "etcdctl put a 1 && etcdctl put a 2 && etcdctl compact --physical $(etcdctl get a -w fields | sed -n 's/^.Revision. : //p')",
-    );
     let ran = upgrade(&lab, "3.6.16");
     ran.ended(0).says(&["stop my-etcd-2.service", "all 3 members run 3.6.16"]);
-    assert!(!ran.said.contains("cannot check that all members hold the same keys"), "{ran}");
     assert_eq!(all_said(&lab, "echo /etc/etcd.d/*; cat /etc/etcd.d/old"), ["/etc/etcd.d/member /etc/etcd.d/old"; 3]);
 
     // With a second unit, only the inventory knows which one is meant.
@@ -86,7 +80,7 @@ fn upgrades_units_with_their_own_names_specifiers_and_patterns() {
 }
 
 /// RHEL's package passes variables as flags through bash, and 3.4 refuses an option that is set both ways. The certificate of the client
-/// port is for servers only, so the gateway does not work.
+/// port is for servers only, so the gateway does not work. The unit has a second name, as Debian's has.
 #[test]
 #[ignore = "scripts/test --all"]
 fn upgrades_a_packaged_unit_that_passes_variables_through_a_shell() {
@@ -106,6 +100,7 @@ ExecStart=/bin/bash -c "GOMAXPROCS=$(nproc) /usr/local/bin/etcd --data-dir=\"${E
     --max-wals 6 --name=\"${ETCD_NAME}\" --listen-client-urls=\"${ETCD_LISTEN_CLIENT_URLS}\""
 [Install]
 WantedBy=multi-user.target
+Alias=etcd2.service
 END
 systemctl daemon-reload; systemctl enable -q --now etcd"#;
     all_said(&lab, script);
@@ -130,7 +125,16 @@ fn upgrades_and_replaces_members_that_make_their_own_certificates() {
         printf 'ETCD_AUTO_TLS=true\nETCD_PEER_AUTO_TLS=true\n' >>/etc/default/etcd; systemctl daemon-reload; systemctl start --no-block etcd";
     all_said(&lab, script);
     all_said(&lab, "systemctl start etcd");
-    upgrade(&lab, "3.5.35").ended(0).says(&["all 3 members run 3.5.35"]);
+    // 3.4.23 gives no hash for the revision up to which an idle cluster is compacted.
+    let tool = "etcdctl --endpoints https://127.0.0.1:2379 --insecure-transport=false --insecure-skip-tls-verify";
+    said(
+        &lab,
+        "etcd1",
+        &format!("{tool} put a 1 && {tool} put a 2 && {tool} compact --physical 3 && ! {tool} endpoint hashkv --rev 3"),
+    );
+    let ran = upgrade(&lab, "3.5.35");
+    ran.ended(0).says(&["all 3 members run 3.5.35"]);
+    assert!(!ran.said.contains("cannot check that all members hold the same keys"), "{ran}");
     run(&lab, "restart.yml", &["--limit", "etcd2"]).ended(0);
     wipe(&lab, "etcd3");
     let options = r#"{"etcd_options": {"auto-tls": true, "peer-auto-tls": true}}"#;

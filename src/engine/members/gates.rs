@@ -88,6 +88,10 @@ impl Asker<'_> {
             if known.is_some_and(|gate| gate.seen.elapsed() < FRESH && !gate.boots) || !is_up(root, unit).await? {
                 continue;
             }
+            // A gate under a unit's other name, such as Debian's etcd2.service, would hold the stops that have permission.
+            if self.is_alias(host, unit, root).await? {
+                continue;
+            }
             let remote = Change::new(root.host().clone(), permit).gate(unit, &engine.run.options.run);
             let last = remote.put(&self.rule(host, unit).await).await.map_err(|error| match error {
                 remote::RemoteError::Failed { detail, .. } => {
@@ -103,6 +107,13 @@ impl Asker<'_> {
             engine.members.state().gates.entry(host.clone()).or_default().insert(unit.clone(), gate);
         }
         Ok(())
+    }
+
+    /// Whether this is another name of one of the host's members.
+    async fn is_alias(&self, host: &str, unit: &str, root: &Probe) -> Result<bool, Failure> {
+        let mut others = self.found(host).await?.units;
+        others.retain(|other| other != unit);
+        Ok(!others.is_empty() && others.contains(&root.unit(unit).await?.get("Id").to_owned()))
     }
 
     async fn rule(&self, host: &str, unit: &str) -> GateRule {
