@@ -66,6 +66,11 @@ quorate_guards:
           said = client.request('POST', url + '/switchover', {'leader': name}, timeout=120, retries=False)
           if said.status == 200 or b'leader name does not match' in said.data:
               sys.exit()
+          # Patroni waits only 20 s for the result, and PostgreSQL may need longer to stop.
+          for second in range(300 if b'status unknown' in said.data else 0):
+              if any(one['role'].endswith('leader') and one['name'] != name for one in get(url, 'cluster').get('members', [])):
+                  sys.exit()
+              time.sleep(1)
           if said.status != 412 or attempt == 59:
               sys.exit('Patroni refuses the switchover (%d): %s' % (said.status, said.data.decode()))
           time.sleep(3)
