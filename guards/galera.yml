@@ -17,7 +17,9 @@ quorate_guards:
       - that: "'wsrep_cluster_status\tPrimary' in answer.stdout_lines"
         fail_msg: it is not in a primary component (wsrep_cluster_status)
       - that: "'wsrep_local_state_comment\tSynced' in answer.stdout_lines"
-        fail_msg: it is {{ (answer.stdout_lines | select('match', 'wsrep_local_state_comment') | first).split(none, 1) | last }}, and must be Synced
+        fail_msg: >-
+          it is {{ (answer.stdout_lines | select('match', 'wsrep_local_state_comment') | first).split(none, 1) | last }}, and must be Synced{{
+          '; wait for the transfer or the backup, or set wsrep_desync=OFF' if 'Desynced' in answer.stdout else '' }}
       - "'wsrep_ready\tON' in answer.stdout_lines"
     broken: "'wsrep_local_state_comment\tInconsistent' in answer.stdout_lines"
     size: (answer.stdout_lines | select('match', 'wsrep_cluster_size') | first).split() | last

@@ -107,6 +107,13 @@ impl Fleet for PlayFleet<'_> {
         }
     }
 
+    fn unreadable(&self, host: &str, name: &str) -> Option<String> {
+        let scope = self.scope(host);
+        let Variable::Source(node) = scope.get(name)? else { return None };
+        let problem = self.engine.run.templates.value(&node, &scope).err()?;
+        Some(problem.help.as_ref().map_or_else(|| problem.to_string(), |help| format!("{problem}; {help}")))
+    }
+
     fn secret(&self, host: &str, name: &str) -> Option<SecretString> {
         match self.var(host, name) {
             None | Some(Value::Null) => self.engine.secrets.get(name).cloned(),

@@ -77,7 +77,9 @@ impl Engine<'_> {
                 () = self.interrupt.stopping() => return self.stop_if_asked(),
             };
             if let Some(failure) = unfit.into_iter().flatten().next() {
-                let next = "correct the guard's description in the inventory; nothing was changed".to_owned();
+                let next =
+                    "correct the guard's description in the inventory, or give it what it lacks; nothing was changed"
+                        .to_owned();
                 return Err(Halt { fault: Fault::Input, reason: failure.msg, next });
             }
             guard.doubts(&fleet).into_iter().for_each(|text| self.warn_once(text));

@@ -51,7 +51,7 @@ pub(super) fn after_a_no(fault: Fault) -> &'static str {
     match fault {
         Fault::Failed => "remove the reason, then run again",
         Fault::MemberDown | Fault::QuorumLost => {
-            "restore the cluster to health, then run again; a member that is down may always be restarted (`quorate run restart --limit HOST`)"
+            "restore the cluster to health, then run again; `quorate status` shows which member may restart now (`quorate run restart --limit HOST`)"
         }
         _ => "restore the cluster to health, then run again",
     }

@@ -14,6 +14,7 @@ mod ini;
 mod literal;
 mod load;
 pub(crate) mod looks;
+mod masked;
 mod names;
 mod node;
 mod pattern;

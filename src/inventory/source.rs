@@ -126,15 +126,6 @@ impl Problem {
         format!("{self}\n{line} | {before}{after}\n{} | {caret}^", " ".repeat(line.len()))
     }
 
-    /// Returns the problem with stars in place of the text of its lines.
-    pub(crate) fn without_lines(mut self) -> Self {
-        let star = |byte: u8| if byte.is_ascii_whitespace() { char::from(byte) } else { '*' };
-        for place in [&mut self.place].into_iter().chain(self.related.as_mut().map(|(place, _)| place)) {
-            place.source = Source::new(&place.source.name, place.source.text.bytes().map(star).collect::<String>());
-        }
-        self
-    }
-
     /// Adds a line of help.
     #[must_use]
     pub fn help(mut self, help: impl Into<String>) -> Self {

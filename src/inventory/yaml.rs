@@ -27,7 +27,7 @@ const ALIASED_BYTES: usize = 16 * 1024 * 1024;
 /// # Errors
 /// Text that is not YAML, a duplicate key, a second document, an unknown tag, or an exceeded limit; each with its place.
 pub fn from_yaml(source: &Arc<Source>) -> Result<Node, Problem> {
-    let mut documents = documents(source, 1)?;
+    let mut documents = documents(source, 1).map_err(Problem::masked_yaml)?;
     let mut root = documents.pop().unwrap_or_else(|| Node::new(&Place::new(source, 0, 0), NodeValue::Null));
     if source.text.trim_start().starts_with(['{', '[']) {
         tags::of_json(&mut root);

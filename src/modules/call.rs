@@ -63,6 +63,11 @@ pub trait Fleet: Send + Sync {
     fn hosts(&self) -> Vec<String>;
     /// A variable of a host, rendered.
     fn var(&self, host: &str, name: &str) -> Option<Value>;
+    /// Why a variable that a host has gives no value, such as a missing vault password.
+    fn unreadable(&self, host: &str, name: &str) -> Option<String> {
+        let _ = (host, name);
+        None
+    }
     /// A secret variable of a host, or what the operator entered instead if the host has none.
     fn secret(&self, host: &str, name: &str) -> Option<SecretString>;
     /// The values that modules keep in memory for the whole run.

@@ -33,7 +33,8 @@ fn untidy(os: Os) {
 
     cluster.said("galera3", &format!("{BOOTSTRAP}; mariadb -e 'CREATE DATABASE apart'"));
     cluster.becomes(11, &["it sees 1 of 3 members"]);
-    cluster.quorate(&["run", "restart"]).ended(3).mentions(&["quorate_rejoin: true"]);
+    cluster.quorate(&["plan", "restart"]).mentions(&["galera3 is not healthy", "it sees 1 of 3 members"]);
+    cluster.quorate(&["run", "restart"]).ended(3).mentions(&["-e quorate_rejoin=true"]);
     assert!(cluster.said("galera3", "mariadb -e 'SHOW DATABASES'").contains("apart"));
     cluster.said("galera2", BOOTSTRAP);
     cluster.becomes(12, &["it sees 1 of 3 members"]);

@@ -31,7 +31,9 @@ fn a_page_gets_a_login_and_headers_that_no_message_shows() {
     for (old, new, code, words) in [
         (login, "watch:sesame%2F1@127.0.0.1:8443/'", 0, "3 of 3 healthy"),
         (login, "watch:sesame@127.0.0.1:1/?key=sesame'", 12, "nothing answers at https://127.0.0.1:1/"),
-        (login, "watch:sesame/1@127.0.0.1:8443/'", 12, "`url` is not valid"),
+        (login, "watch:sesame/1@127.0.0.1:8443/'", 5, "`url` is not valid"),
+        ("sesame/1", "'{{ typo }}'", 5, "`typo` is not defined"),
+        ("X-Token: ", "X-Token:", 5, "a header has no value"),
         ("sesame/1", "sesame/2", 12, "refuses the login"),
         ("sesame-2", "sesame-3", 12, "no such token: ********"),
         ("ca_file: /etc/lab.pem, ", "", 12, "`ca_file`"),

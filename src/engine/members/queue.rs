@@ -266,6 +266,11 @@ impl Asker<'_> {
         let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
         for one in self.guard.conditions(wish).await {
             // A member that is down goes first, if the run restarts it too.
+            for (host, why) in one.out.iter().filter(|(host, _)| self.fleet.play.lists.all.contains(host)) {
+                self.engine().warn_once(format!(
+                    "{host} is not healthy, so a run is refused unless it can mend that first: {why}"
+                ));
+            }
             for (host, why) in one.out.iter().filter(|(host, _)| !self.fleet.play.lists.all.contains(host)) {
                 let reason = format!("a run would be refused now: {host}: {why}");
                 let next = "restore the cluster to health, then run again".to_owned();

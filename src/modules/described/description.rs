@@ -142,21 +142,3 @@ impl Description {
         texts.chain(expressions.map(|one| (one.text.as_str(), &one.place, true))).collect()
     }
 }
-
-/// Whether one of these keys, or one below them, may have a password or a token. Messages then quote no lines of their file.
-pub(super) fn has_secrets(entries: &[Entry]) -> bool {
-    entries.iter().any(|entry| match entry.key.as_str() {
-        "url" => entry.value.as_str().is_some_and(|url| url.contains('@')),
-        // The key may be misspelt.
-        key => ["head", "pas", "user", "token"].iter().any(|word| key.contains(word)) || is_secret(&entry.value),
-    })
-}
-
-/// Whether a value has such keys.
-pub(super) fn is_secret(node: &Node) -> bool {
-    match &node.value {
-        NodeValue::Mapping(entries) => has_secrets(entries),
-        NodeValue::Sequence(items) => items.iter().any(is_secret),
-        _ => false,
-    }
-}

@@ -52,7 +52,7 @@ pub(super) fn compared(mut members: Vec<Seen>, may_rejoin: impl Fn(&Seen) -> boo
                     member.life = if size < 2 { Life::Broken } else { Life::Runs };
                 } else {
                     let why = format!(
-                        "it is not in one cluster with the others, and may lose what was written to it when it joins them; save that, then set `{REJOIN}: true`"
+                        "it is not in one cluster with the others, and may lose what was written to it when it joins them; save that, then run with `-e {REJOIN}=true`"
                     );
                     member.needed = Some(Unmet { why, lasts: true });
                 }

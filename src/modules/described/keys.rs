@@ -148,9 +148,17 @@ impl Reader {
         let get = |key: &str| value(entries, key);
         let mut headers = Vec::new();
         match get("headers") {
+            Some(Node { value: NodeValue::Mapping(given), place, .. })
+                if given.iter().any(|one| matches!(one.value.value, NodeValue::Null)) =>
+            {
+                self.problems.push(
+                    Problem::new(place, "a header has no value")
+                        .help("write `NAME: VALUE`, with a space after the colon"),
+                );
+            }
             Some(Node { value: NodeValue::Mapping(given), .. }) => {
                 headers
-                    .extend(given.iter().filter_map(|one| Some((one.key.clone(), self.word(&one.value, &one.key)?))));
+                    .extend(given.iter().filter_map(|one| Some((one.key.clone(), self.word(&one.value, "headers")?))));
             }
             Some(other) => {
                 self.problems

@@ -70,7 +70,7 @@ impl Described {
         let mut searched = members.filter_map(|member| Some((member, member.found()?))).peekable();
         let (name, units) = (&self.name, searched.peek()?.0.units().unwrap_or_default().concat().join(" or "));
         searched.all(|(_, found)| found.is_empty()).then(|| {
-            format!("the guard {name} guards nothing here: none of these hosts has the unit {units}; if it has another name, set the guard's `unit`")
+            format!("the guard {name} guards nothing here: none of these hosts has the unit {units}; if it has another name, set the guard's `unit` (instances are `NAME@*.service`)")
         })
     }
 

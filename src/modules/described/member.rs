@@ -10,7 +10,7 @@ use crate::modules::guard::whole_host::WholeHost;
 use crate::modules::{Failure, Fleet};
 use crate::playbook::{Expression, Scope, Templates, Variable};
 
-use super::description::{Description, has_secrets};
+use super::description::Description;
 
 /// The variables that a description has beside those of the host.
 const OWN: [&str; 4] = ["answer", "unit", "quorate_unit", "quorate_host_stays_up"];
@@ -58,7 +58,7 @@ impl<'a> Member<'a> {
 
     /// The failure of a description that does not fit its host.
     pub(super) fn wrong(&self, problem: &Problem) -> Failure {
-        let text = if has_secrets(&self.of.entries) { problem.to_string() } else { problem.with_line() };
+        let text = problem.clone().masked().with_line();
         Failure::new(Fault::Input, format!("{}: {text}", self.host))
     }
 
@@ -96,7 +96,11 @@ impl<'a> Member<'a> {
             let lacks = |name: &String| !OWN.contains(&name.as_str()) && self.fleet.var(self.host, name).is_none();
             if let Some(name) = templates.undeclared(text, bare).into_iter().find(lacks) {
                 let place = templates.place_of(&name, text, place, bare);
-                return Err(self.wrong(&Problem::new(&place, format!("`{name}` is not defined for this host"))));
+                let text = match self.fleet.unreadable(self.host, &name) {
+                    Some(why) => format!("`{name}` cannot be read: {why}"),
+                    None => format!("`{name}` is not defined for this host"),
+                };
+                return Err(self.wrong(&Problem::new(&place, text)));
             }
         }
         // These are needed before the unit is known.

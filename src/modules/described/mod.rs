@@ -73,7 +73,7 @@ pub(super) fn guards<'n>(
                 Some(below) => {
                     changed.entry((Arc::as_ptr(below).addr(), Arc::as_ptr(one).addr())).or_insert_with(|| {
                         read::changed(below, &one.changes).map(Arc::new).unwrap_or_else(|wrong| {
-                            problems.extend(wrong.into_iter().map(Problem::without_lines));
+                            problems.extend(wrong.into_iter().map(Problem::masked));
                             Arc::clone(below)
                         })
                     })
@@ -216,7 +216,7 @@ impl Described {
         member.search(Some(probe), std::slice::from_ref(on)).await.map(drop)
     }
 
-    /// Returns the members that are in these units; `by_health`, those that are not healthy come first.
+    /// Returns the members that are in these units; `by_health`, those that are not healthy come first, and those that are needed last.
     pub(super) async fn members_in(
         &self,
         fleet: &dyn Fleet,
@@ -228,7 +228,12 @@ impl Described {
         seats.retain(|seat| seat.is_among(on));
         if by_health && seats.len() > 1 {
             let members = self.look_at(fleet, &on.host).await?;
-            seats.sort_by_key(|seat| members.iter().any(|seen| seen.seat.units == seat.units && seen.is_healthy()));
+            seats.sort_by_key(|seat| {
+                members
+                    .iter()
+                    .find(|seen| seen.seat.units == seat.units && seen.is_healthy())
+                    .map(|seen| seen.needed.is_some())
+            });
         }
         for seat in seats {
             let unit = units::in_use(&probe, &seat).await?.unwrap_or(seat.first_unit());

@@ -85,6 +85,9 @@ impl Member<'_> {
         let text = |node: &Node| self.text(node, &Value::Null);
         let url = text(&page.url)?;
         let target = Target::from_url(&url).map_err(|why| {
+            if !url.contains("://") {
+                return self.wrong(&Problem::new(&page.url.place, "`url` must start with http:// or https://"));
+            }
             let hidden = "`url` is not valid; put a login with special characters into `user` and `password`";
             self.wrong(&Problem::new(&page.url.place, if url.contains('@') { hidden } else { &why }))
         })?;

@@ -2,7 +2,7 @@
 
 use crate::inventory::{Entry, Node, NodeValue, Place, Problem, kind, nearest};
 
-use super::description::{Description, is_secret};
+use super::description::Description;
 use super::keys::{self, KEYS, OF_URL};
 use super::shipped;
 
@@ -13,10 +13,11 @@ use super::shipped;
 pub(super) fn read(node: &Node, built_in: &[&str]) -> Result<Vec<Description>, Vec<Problem>> {
     let mut reader = Reader { built_in, problems: Vec::new(), found: Vec::new() };
     reader.guards(node);
-    if is_secret(node) {
-        reader.problems = reader.problems.into_iter().map(Problem::without_lines).collect();
+    if reader.problems.is_empty() {
+        Ok(reader.found)
+    } else {
+        Err(reader.problems.into_iter().map(Problem::masked).collect())
     }
-    if reader.problems.is_empty() { Ok(reader.found) } else { Err(reader.problems) }
 }
 
 struct Reader<'r> {
@@ -47,6 +48,12 @@ impl Reader<'_> {
         }
         match shipped::entries(name) {
             Some(entries) => self.add_read(keys::read(name, place, &entries)),
+            None if name.contains(['{', '[']) => {
+                let help = r#"in an INI file, quote all names and texts: `quorate_guards={"galera": {"stay": 2}}`"#;
+                self.problems.push(
+                    Problem::new(place, "`quorate_guards` must have names or descriptions, found text").help(help),
+                );
+            }
             None => {
                 let mut problem = Problem::new(place, format!("there is no description of a guard `{name}`"));
                 let near = nearest(name, shipped::SHIPPED.iter().map(|shipped| shipped.name));
@@ -73,6 +80,10 @@ impl Reader<'_> {
             NodeValue::Mapping(own) => {
                 let has = |key: &str| own.iter().any(|entry| entry.key == key);
                 let is_whole = has("unit") && (has("ask") || has("url"));
+                let near = nearest(name, shipped::SHIPPED.iter().map(|shipped| shipped.name));
+                if !is_whole && near.is_some() && shipped::entries(name).is_none() {
+                    return self.named(name, &entry.key_place);
+                }
                 self.add_read(match shipped::entries(name).filter(|_| !is_whole) {
                     Some(entries) => keys::read(name, &entry.key_place, &entries).and_then(|of| changed(&of, own)),
                     None => keys::read(name, &entry.key_place, own),

@@ -15,7 +15,21 @@ impl Described {
         let _marks: Vec<WholeHost> = self.hosts.keys().map(|host| WholeHost::mark(wish.fleet, host)).collect();
         let mut found = Vec::new();
         for (name, members) in self.look_at_all(wish.fleet, wish.known, |_| true).await {
-            let members = match members {
+            // A description that does not fit says nothing about the cluster.
+            let misfit = |seen: &Seen| {
+                self.member(wish.fleet, &seen.seat.host)
+                    .and_then(|member| member.has_variables())
+                    .err()
+                    .or(seen.misfit.clone())
+            };
+            let checked = |members: Vec<Seen>| {
+                members
+                    .iter()
+                    .find_map(misfit)
+                    .filter(|_| !members.iter().any(Seen::is_healthy))
+                    .map_or(Ok(members), Err)
+            };
+            let members = match members.and_then(checked) {
                 Ok(members) => members,
                 Err(failure) => {
                     found.push(Cluster { name, members: Vec::new(), problem: Some(failure.msg) });
@@ -60,7 +74,8 @@ fn may_stop(members: &[Seen], seen: &Seen, of: &Description, missing: Option<&st
         Err(No::Others(_)) => {
             let sick: Vec<String> =
                 members.iter().filter(|other| other.seat != seen.seat && !other.is_healthy()).map(Seen::name).collect();
-            Err(format!("{} must be healthy first", sick.join(", ")))
+            let who = if sick.len() > 2 { format!("{} other members", sick.len()) } else { sick.join(", ") };
+            Err(format!("{who} must be healthy first"))
         }
         Err(No::Itself(_)) => {
             Err(format!("it may recover; a run waits {} s, then restarts it first", PATIENCE.as_secs()))

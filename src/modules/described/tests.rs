@@ -44,6 +44,7 @@ fn a_description_has_safe_defaults() {
 fn everything_wrong_with_a_description_is_reported_with_its_place() {
     for (text, wanted) in [
         ("galerra", "guards.yml:1:1: there is no description of a guard `galerra`"),
+        ("galerra: {stay: 2}", "guards.yml:1:1: there is no description of a guard `galerra`"),
         ("[galera, galera]", "guards.yml:1:10: the guard `galera` is here twice"),
         ("web: {unit: x, ask: y, haelthy: z}", "guards.yml:1:24: a guard has no key `haelthy`"),
         ("web: {ask: y}", "guards.yml:1:1: the guard `web` needs a `unit`"),

@@ -226,6 +226,10 @@ impl Fleet for CallFleet<'_> {
         self.ready.fleet.var(host, name)
     }
 
+    fn unreadable(&self, host: &str, name: &str) -> Option<String> {
+        self.ready.fleet.unreadable(host, name)
+    }
+
     fn secret(&self, host: &str, name: &str) -> Option<SecretString> {
         self.ready.fleet.secret(host, name)
     }
