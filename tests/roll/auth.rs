@@ -114,13 +114,15 @@ fn with_tls_and_passwords_and_signed_tokens(members: u8) {
         roll.var("etcd_client_key", certificate.join("client.key"))
     };
 
-    // The members' own certificates have a common name.
+    // The members' own certificates have a common name, which the gateway rejects, so they are asked by gRPC.
     let refused = changes_nothing(&lab, with_password);
-    refused.ended(3).says(&["do not answer clients whose certificate has a common name", "etcd_client_cert"]);
+    refused.ended(3).says(&["3.4.23 to 3.5.35 with auth on", "etcd_accept_auth_hop=true"]);
     let refused = changes_nothing(&lab, known);
     refused.ended(3).says(&["3.4.23 to 3.5.35 with auth on", "etcd_accept_auth_hop=true"]);
 
-    let accepted = |state: &Path| known(state).var("etcd_accept_auth_hop", "true");
+    let accepted = |state: &Path| {
+        if members == 3 { with_password(state) } else { known(state) }.var("etcd_accept_auth_hop", "true")
+    };
     let rolled = Rolled::on(Arc::clone(&lab), &WRITERS, |_, state| accepted(state));
     rolled.assert_all_members_run("3.6.16");
     rolled.assert_no_write_is_lost(WRITERS.in_all);

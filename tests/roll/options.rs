@@ -116,8 +116,7 @@ fn options_are_rewritten_and_rolled_back_with_the_program() {
         &format!("{ENVIRONMENT}: `ETCD_LOG_PACKAGE_LEVELS` removed"),
         &format!("{DROP_IN}: `ETCD_LOGGER` -> `ETCD_LOGGER=zap`"),
     ]);
-    for named in ["`--heartbeat-interval` is in use", "`ETCD_LOG_PACKAGE_LEVELS` is in use", "not a usage text of etcd"]
-    {
+    for named in ["`--election-timeout` is in use", "`ETCD_LOG_PACKAGE_LEVELS` is in use", "not a usage text of etcd"] {
         assert!(!ran.said.contains(named), "{named}: {ran}");
     }
     let flags = [("--debug --log-output stderr \\", "--log-level=debug --log-outputs stderr \\")];
@@ -212,12 +211,13 @@ fn a_member_with_a_configuration_file_is_upgraded_and_the_file_rewritten() {
     }
     assert_nothing_to_do(&lab, roll(state.path()));
 
-    // Without its gateway, a 3.4 member cannot be queried, and the reason is reported.
+    // Without its gateway, a 3.4 member is asked by gRPC.
     let off = format!("sed -i '/^enable-grpc-gateway/d' {CONFIG} && systemctl restart etcd");
     said(&lab, "etcd2", &off);
     std::thread::sleep(std::time::Duration::from_secs(3));
-    let ran = changes_nothing(&lab, |state| roll(state));
-    ran.ended(3).says(&["etcd2", "runs without its gRPC gateway", &format!("set this in {CONFIG}")]);
+    for playbook in ["etcd-health.yml", "etcd-backup.yml", "restart.yml"] {
+        Quorate::playbook(&lab, playbook, state.path()).run().ended(0);
+    }
 }
 
 #[test]

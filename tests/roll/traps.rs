@@ -167,7 +167,7 @@ fn trap_c_3_7_panics_on_what_3_5_has_written() {
     let _turn = own_turn();
     let lab = lab("trap-c").etcd("3.5.35").release("3.6.16").release("3.7.3").start().unwrap();
     // A flag overrides the variable with which quorate asks for snapshots, so quorate rewrites the command for a while.
-    let flag = "s/--heartbeat-interval=100/& --snapshot-count=50000/";
+    let flag = "s/--election-timeout=1000/& --snapshot-count=50000/";
     restarted(&lab, &format!("sed -i '{flag}' {UNIT} && grep -q snapshot-count {UNIT} && systemctl daemon-reload"));
     hop(&lab, "3.6.16");
     dies_of(&lab, FIRST, "3.7.3", "unmarshal should never fail");

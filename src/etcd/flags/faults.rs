@@ -94,7 +94,7 @@ pub enum FlagFault {
         why: &'static str,
     },
     /// The gateway is off, without which quorate cannot query members from 3.0 on.
-    #[error("`enable-grpc-gateway` is off, and quorate can query {target} only through the gateway; set it to `true`")]
+    #[error("`enable-grpc-gateway` is off, and quorate starts {target} only with the gateway; set it to `true`")]
     NoGateway {
         /// The version.
         target: Version,

@@ -52,6 +52,7 @@ pub(super) struct Client {
     /// The login to use if the member requires one.
     login: Login,
     needs_grpc: bool,
+    instead: grpc::Instead,
 }
 
 /// The authority behind a member's client port, and the certificate and key that it accepts.
@@ -183,6 +184,7 @@ impl Client {
             name: None,
             login,
             needs_grpc,
+            instead: grpc::Instead::default(),
         })
     }
 
@@ -209,6 +211,7 @@ impl Client {
             name: None,
             login: self.login.clone(),
             needs_grpc: self.needs_grpc,
+            instead: self.instead,
         })
     }
 
@@ -254,10 +257,10 @@ impl Client {
         self.login.asked(&self.member())
     }
 
-    /// Whether the certificate that quorate shows the gateway has a common name.
+    /// Whether the certificate that quorate shows has a common name, on a port that has only the gateway.
     pub(super) fn shows_common_name(&self) -> bool {
         let shown = self.tls.as_ref().and_then(|tls| etcd::certificates(tls.cert_pem.as_ref()?).ok());
-        !self.needs_grpc && shown.is_some_and(|chain| chain.first().is_some_and(|own| own.common_name.is_some()))
+        !self.instead.has_grpc && shown.is_some_and(|chain| chain.first().is_some_and(|own| own.common_name.is_some()))
     }
 
     /// Whether a member that requires client certificates can accept the one that quorate shows.

@@ -1,12 +1,12 @@
-//! One request and its answer over HTTP/2 with TLS, as gRPC needs it.
+//! One request and its answer over HTTP/2, as gRPC needs it.
 
 use h2::client::SendRequest;
 use hyper::Request;
 use hyper::body::Bytes;
 
 use super::exchange::{no_tunnel, seen};
-use super::{Fault, HttpErrorKind, HttpRequest, HttpResponse, tls};
-use crate::transport::Session;
+use super::{Fault, HttpErrorKind, HttpRequest, HttpResponse, Scheme, tls};
+use crate::transport::{ByteStream, Session};
 
 /// The maximum size of the answer's headers.
 const HEAD_CAP: u32 = 64 * 1024;
@@ -15,9 +15,12 @@ pub(super) async fn ask(session: &dyn Session, request: &HttpRequest) -> Result<
     let head = Request::builder().method(request.method.as_str()).uri(request.url());
     let head = request.headers.iter().fold(head, |head, (name, value)| head.header(name, value));
     let head = head.body(()).map_err(|error| Fault { kind: HttpErrorKind::Request, text: error.to_string() })?;
-    let tls = tls::Connector::new(request)?.for_http2();
+    let tls = (request.scheme == Scheme::Https).then(|| tls::Connector::new(request)).transpose()?;
     let tunnel = session.tunnel(&request.address, request.port).await.map_err(no_tunnel)?;
-    let stream = tls.connect(tunnel).await.map_err(|error| seen(&error))?;
+    let stream: Box<dyn ByteStream> = match tls {
+        Some(tls) => Box::new(tls.for_http2().connect(tunnel).await.map_err(|error| seen(&error))?),
+        None => tunnel,
+    };
     let (sender, connection) = h2::client::Builder::new().max_header_list_size(HEAD_CAP).handshake(stream).await?;
     tokio::select! {
         biased;

@@ -114,7 +114,6 @@ for folder in /etc/systemd/system /run/systemd/system /usr/local/lib/systemd/sys
     found=
     for unit in $1; do
         [ -f "$folder/$unit" ] || continue
-        case $(readlink "$folder/$unit") in *.service) unit=$(readlink "$folder/$unit") ;; esac
         found="$found $unit"
     done
     for program in $2; do
@@ -125,6 +124,10 @@ for folder in /etc/systemd/system /run/systemd/system /usr/local/lib/systemd/sys
     done
     for unit in $found; do
         unit=${unit##*/}
+        if [ -L "$folder/$unit" ]; then
+            file=$(readlink -f "$folder/$unit")
+            case $file in */systemd/system/*.service) unit=${file##*/} ;; esac
+        fi
         case $unit in *@.service) continue ;; esac
         case " $known" in
         *" ${unit%.service}@"*)

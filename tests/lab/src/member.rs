@@ -20,8 +20,7 @@ pub const UNIT: &str = "etcd.service";
 /// The data directory on a host. It is a mount of its own disk, like a dedicated drive.
 pub const DATA_DIR: &str = "/var/lib/etcd";
 
-/// etcd's own defaults in milliseconds, written out because people do so.
-const HEARTBEAT: u32 = 100;
+/// etcd's own default in milliseconds, written out because people do so. The heartbeat is left free, so that playbooks can set it by a variable.
 const ELECTION: u32 = 1000;
 
 /// The environment that systemd gives each service: etcd runs one thread at a time. If each of a dozen members on two cores has two threads that take
@@ -84,7 +83,7 @@ fn unit_text(site: &Site, host: &Host) -> String {
          ExecStart={PROGRAM_DIR}/etcd \\\n    \
              --listen-peer-urls={scheme}://{address}:2380 \\\n    \
              --initial-advertise-peer-urls={scheme}://{address}:2380 \\\n    \
-             --heartbeat-interval={HEARTBEAT} --election-timeout={ELECTION}\n\
+             --election-timeout={ELECTION}\n\
          Restart=always\n\
          RestartSec=1s\n\
          LimitNOFILE=65536\n\

@@ -105,6 +105,7 @@ impl Client {
         if let Some(name) = &self.name {
             request.headers.push(("Host".to_owned(), format!("{name}:{}", self.port)));
         }
-        self.probe.http(request).await.map_err(|error| ClientError::Http(Box::new(error)))
+        let answer = self.probe.http(request.clone()).await.map_err(|error| ClientError::Http(Box::new(error)))?;
+        Box::pin(self.or_by_grpc(answer, request)).await
     }
 }

@@ -1,16 +1,55 @@
 //! Makes a call of the gateway directly by gRPC.
 //!
 //! Over TLS, the gateway connects to its own member as a client. That fails if the member's certificate is for servers only, and always with
-//! `client-cert-allowed-hostname` (3.3.27 and 3.5.35 seen in the lab 2026-12-25).
+//! `client-cert-allowed-hostname` (3.3.27 and 3.5.35 seen in the lab 2026-12-25). With auth on, it rejects clients whose certificate has a common name. And 3.4
+//! with a configuration file has no gateway by default.
 
+use semver::Version;
 use serde_json::json;
 
-use crate::etcd::{AnswerError, Rpc};
+use crate::etcd::{self, AnswerError, Asks, Flags, Rpc};
 use crate::remote::{HttpRequest, HttpResponse};
 
 use super::{Client, ClientError};
 
+/// When gRPC is used for a request that the gateway has not taken.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Instead {
+    /// Whether the port serves gRPC too.
+    pub(super) has_grpc: bool,
+    may_lack_gateway: bool,
+}
+
 impl Client {
+    /// Returns the client for a member with these options.
+    pub(in crate::modules::etcd) fn with_options(self, flags: &Flags) -> Self {
+        let has_grpc = flags.http_urls() == flags.listen_client_urls();
+        Self { instead: Instead { has_grpc, may_lack_gateway: flags.lacks_gateway(&Version::new(3, 4, 23)) }, ..self }
+    }
+
+    /// Returns the gateway's answer, or that of gRPC if the request has not reached the member.
+    pub(super) async fn or_by_grpc(
+        &self,
+        answer: HttpResponse,
+        request: HttpRequest,
+    ) -> Result<HttpResponse, ClientError> {
+        let is_missing = self.instead.may_lack_gateway && answer.status == 404 && !answer.body.starts_with(b"{");
+        let rejects_name = matches!(etcd::asks(answer.status, &answer.body, false), Some(Asks::OtherCertificate));
+        let call = request.path.strip_prefix("/v3/").filter(|_| self.instead.has_grpc && (is_missing || rejects_name));
+        let Some(rpc) = call.and_then(Rpc::of) else { return Ok(answer) };
+        if rejects_name
+            && call != Some("auth/authenticate")
+            && request.headers.iter().all(|(name, _)| name != "Authorization")
+        {
+            // Auth is on. Without a login, gRPC would take the common name as the user, and the checks of an upgrade would not learn of it.
+            return Ok(HttpResponse {
+                body: json!({ "error": "etcdserver: user name is empty" }).to_string().into_bytes(),
+                ..answer
+            });
+        }
+        self.by_grpc(&rpc, request).await
+    }
+
     /// Sends a request that was made for the gateway, and returns the answer in the gateway's form.
     pub(super) async fn by_grpc(&self, call: &Rpc, request: HttpRequest) -> Result<HttpResponse, ClientError> {
         let odd =

@@ -173,7 +173,7 @@ impl Facts {
             false => (None, Pair::Own),
         };
         Client::new(probe, url, tls, login)
-            .map(|client| (client.called(flags.host_name()), pair))
+            .map(|client| (client.called(flags.host_name()).with_options(flags), pair))
             .ok_or_else(|| refused(host, format!("`{url}` is not a client URL with a host and port")))
     }
 

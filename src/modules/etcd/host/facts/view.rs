@@ -143,7 +143,7 @@ impl Facts {
         }
         // The first releases lack some of these requests; then the reason is the release, not the missing answer.
         let Ok(version) = self.client.version().await else { return refused(&host, error) };
-        if self.flags.lacks_gateway(&version.server) {
+        if self.flags.lacks_gateway(&version.server) && self.flags.http_urls() != self.flags.listen_client_urls() {
             return not_asked(self.without_gateway(&version.server));
         }
         if self.client.secure()
