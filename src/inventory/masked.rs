@@ -39,14 +39,15 @@ impl Problem {
     /// Returns the problem with stars in place of the secrets in its lines.
     pub(crate) fn masked(mut self) -> Self {
         for place in [&mut self.place].into_iter().chain(self.related.as_mut().map(|(place, _)| place)) {
-            if !place.source.is_secret() {
-                place.source = Source::new(&place.source.name, masked(&place.source.text));
+            let (text, line) = (masked(&place.source.text), place.line_col().0 - 1);
+            if !place.source.is_secret() && text.lines().nth(line) != place.source.text.lines().nth(line) {
+                place.source = Source::new(&place.source.name, text);
             }
         }
         self
     }
 
-    /// The same for a text that is not YAML. The message may quote a value that was taken for a tag or an alias.
+    /// Masks the problem of a text that is not YAML. Its message may quote a value that was taken for a tag or an alias.
     pub(super) fn masked_yaml(self) -> Self {
         let before = self.place.source.text.get(..self.place.start).unwrap_or_default();
         let is_in_secret = masked(&format!("{before}x")).ends_with('*');

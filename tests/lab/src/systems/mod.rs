@@ -124,7 +124,7 @@ pub(crate) trait Service: Sync {
     /// The unit that runs a member.
     fn unit(&self) -> &'static str;
 
-    /// The same on this operating system.
+    /// The unit that runs a member on this operating system.
     fn unit_on(&self, _os: Os) -> &'static str {
         self.unit()
     }
