@@ -85,9 +85,7 @@ quorate_guards:
           source = get(members.get(own.get('tags', {}).get('replicatefrom'), leader)['api_url'], 'patroni')
           # Older releases say only on the other side that a replica streams.
           senders = [one['state'] for one in source.get('replication', []) if one['application_name'] == name]
-          # In a standby cluster, a replica may have got more from the archive than its leader.
-          has_all = leader['role'] == 'standby_leader' and position(own) >= position(source) > 0
-          if 'streaming' not in senders + [own.get('replication_state')] and not has_all:
+          if 'streaming' not in senders + [own.get('replication_state')]:
               return 'it does not stream from the leader, ' + leader['name']
           for attempt in range(10):
               lag = position(source) - position(get(url, 'patroni'))

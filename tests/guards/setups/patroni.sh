@@ -9,7 +9,8 @@ else
     unit=patroni@$1 file=$1 offset=1
     api=', certfile: /etc/lab.pem, cafile: /etc/lab.pem, authentication: {username: admin, password: of-admin}'
     standby=', standby_cluster: {restore_command: "false", create_replica_methods: [copy]}'
-    printf '#!/bin/sh\nPGPASSWORD=of-copier exec pg_basebackup -c fast -U copier -h %s -D %s\n' "$address" "/var/lib/postgresql/$1" >/usr/local/bin/copy
+    case $address in *1) port=5432 ;; *) port=5433 ;; esac
+    printf '#!/bin/sh\nPGPASSWORD=of-copier exec pg_basebackup -c fast -U copier -h 10.78.0.11 -p %s -D %s\n' $port "/var/lib/postgresql/$1" >/usr/local/bin/copy
     chmod +x /usr/local/bin/copy
 fi
 cat >"/etc/patroni/$file.yml" <<END
@@ -34,4 +35,4 @@ END
 install -d -m 700 -o postgres -g postgres "/var/lib/postgresql/$1"
 systemctl enable --quiet --now "$unit"
 # The others copy from the first one.
-timeout 120 sh -c "until patronictl -c /etc/patroni/$file.yml list | grep -q Leader; do sleep 1; done"
+timeout 120 sh -c "until patronictl -c /etc/patroni/$file.yml list | grep -qE 'Leader.*(running|recovery)'; do sleep 1; done"
