@@ -77,7 +77,7 @@ pub enum Term {
     NotYet,
 }
 
-/// Whether a name in a certificate stands for a host; a star stands for its first label.
+/// Whether a name in a certificate matches a host; a star matches its first label.
 fn covers(name: &str, host: &str) -> bool {
     let tail = name.strip_prefix('*').and_then(|tail| Some((tail, host.split_once('.')?.1)));
     name.eq_ignore_ascii_case(host)

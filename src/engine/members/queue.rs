@@ -184,9 +184,9 @@ impl Asker<'_> {
         }
     }
 
-    /// Asks the guard which of the waiting members may stop next. `begun` says that a task is running already. Returns `None` if the guard must be
+    /// Asks the guard which of the waiting members may stop next. `task_runs` says that a task is running already. Returns `None` if the guard must be
     /// asked again.
-    async fn ask(&self, on: &OnHost, begun: bool) -> Result<Option<OnHost>, Halt> {
+    async fn ask(&self, on: &OnHost, task_runs: bool) -> Result<Option<OnHost>, Halt> {
         tokio::time::sleep(OTHERS).await;
         let (engine, say) = (self.engine(), |kind: Kind| self.engine().told(kind));
         let freed = std::mem::take(&mut engine.members.state().freed);
@@ -221,7 +221,7 @@ impl Asker<'_> {
         // The gates have found the members that the play leaves out, so they too are asked through their own hosts.
         let known = engine.members.known();
         let wish = Wish { known: &known, ..wish };
-        let changed = begun || engine.progress(|progress| progress.changed);
+        let changed = task_runs || engine.progress(|progress| progress.changed);
         // As in a rolling play, a "no" before the first change is a refusal.
         let meant = |fault: Fault| match fault {
             Fault::Unreachable | Fault::HostKey | Fault::Locked => fault,
@@ -249,7 +249,7 @@ impl Asker<'_> {
             Some(_) => Err(Halt {
                 fault: meant(fault),
                 reason: format!("no member may be stopped now: {}", verdict.reason),
-                next: if begun { ON_HOLD } else { after_a_no(fault) }.to_owned(),
+                next: if task_runs { ON_HOLD } else { after_a_no(fault) }.to_owned(),
             }),
             None => {
                 let reason = format!("the guard named `{host}`, which is not waiting");

@@ -96,7 +96,7 @@ impl Described {
     ) -> Result<After, Failure> {
         let host = seat.host.as_str();
         let member = self.member(wish.fleet, host)?;
-        let (begun, limit) = (Instant::now(), member.of.catch_up_timeout);
+        let (started, limit) = (Instant::now(), member.of.catch_up_timeout);
         let (mut starts, mut why, mut said) = (None, "it does not answer".to_owned(), String::new());
         let (mut revived, mut again) = (member.of.revive.is_none() && member.of.drain.is_none(), PAUSE);
         let mut took = Duration::ZERO;
@@ -104,7 +104,7 @@ impl Described {
             let (probe, state) = match state(wish.fleet, seat, &mut unit).await {
                 Ok(found) => found,
                 // The host may still be booting.
-                Err(failure) if failure.lost && begun.elapsed() < limit => {
+                Err(failure) if failure.lost && started.elapsed() < limit => {
                     tokio::time::sleep(RECONNECT).await;
                     continue;
                 }
@@ -124,7 +124,7 @@ impl Described {
                     let asked = Instant::now();
                     let seen = member.look(seat).await;
                     took = asked.elapsed();
-                    if is_early && seen.life == Life::Broken && begun.elapsed() > PATIENCE.min(limit / 2) {
+                    if is_early && seen.life == Life::Broken && started.elapsed() > PATIENCE.min(limit / 2) {
                         return Ok(After::Back);
                     }
                     if !revived {
@@ -143,14 +143,14 @@ impl Described {
                     }
                 }
             }
-            if begun.elapsed() > limit {
+            if started.elapsed() > limit {
                 let why = format!(
                     "not healthy after {} s: {why}\nif it only needs more time, raise the guard's `catch_up_timeout`",
-                    begun.elapsed().as_secs()
+                    started.elapsed().as_secs()
                 );
                 return Err(self.gone((wish, &probe), host, unit, &why).await);
             }
-            if said != why && begun.elapsed() > RECONNECT {
+            if said != why && started.elapsed() > RECONNECT {
                 said.clone_from(&why);
                 let (host, act) = (host.to_owned(), "catch up".to_owned());
                 (wish.say)(Kind::Progress { host, act, text: said.clone(), done: None, total: None })?;
