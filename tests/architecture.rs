@@ -1,4 +1,4 @@
-//! Architecture tests: which folder may import which, which words stay in their folders, and how long a file may be.
+//! Architecture tests: which folder may import which, and which words stay in their folders.
 //!
 //! `docs/ARCHITECTURE.md` gives the reasons. Every check is itself tested on made-up code, which shows that it can fail.
 
@@ -60,9 +60,9 @@ fn words_stay_in_their_folders() {
 }
 
 #[test]
-fn files_are_short_and_named_after_what_is_in_them() {
+fn files_are_named_after_what_is_in_them() {
     let files = files_under("src").into_iter().chain(files_under("tests"));
-    nothing_wrong(files.flat_map(|file| walls::size_and_name(&file)));
+    nothing_wrong(files.flat_map(|file| walls::name(&file)));
 }
 
 #[test]

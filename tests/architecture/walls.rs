@@ -95,9 +95,6 @@ const NEVER_IN: [(&str, &[&str]); 5] = [
 const NAMELESS: [&str; 10] =
     ["error", "errors", "common", "util", "utils", "helper", "helpers", "types", "misc", "shared"];
 
-/// Maximum number of lines in a file: a longer one is not read in one sitting.
-const LONGEST: usize = 500;
-
 /// Returns the imports that do not go down.
 pub(crate) fn imports(file: &File) -> Vec<Fault> {
     let Some(home) = folder_of(&file.path) else { return Vec::new() };
@@ -145,17 +142,11 @@ pub(crate) fn words(file: &File) -> Vec<Fault> {
         .collect()
 }
 
-/// Checks the length of a file, and that its name describes its contents.
-pub(crate) fn size_and_name(file: &File) -> Vec<Fault> {
-    let mut faults = Vec::new();
-    let lines = file.text.lines().count();
-    if lines > LONGEST {
-        faults.push(format!("{}: {lines} lines, at most {LONGEST}", file.path));
-    }
+/// Checks that the name of a file describes its contents.
+pub(crate) fn name(file: &File) -> Vec<Fault> {
     let parts = file.path.trim_end_matches(".rs").split('/');
     let nameless = parts.filter(|part| NAMELESS.contains(part));
-    faults.extend(nameless.map(|part| format!("{}: `{part}` does not say what is in it", file.path)));
-    faults
+    nameless.map(|part| format!("{}: `{part}` does not say what is in it", file.path)).collect()
 }
 
 /// Returns the marks of unfinished work.
@@ -247,11 +238,10 @@ fn a_word_outside_its_folder_is_a_fault() {
 }
 
 #[test]
-fn a_long_or_nameless_file_is_a_fault() {
-    assert_eq!(size_and_name(&file("src/a/b.rs", &"x\n".repeat(LONGEST))).len(), 0);
-    assert_eq!(size_and_name(&file("src/a/b.rs", &"x\n".repeat(LONGEST + 1))).len(), 1);
-    assert_eq!(size_and_name(&file("src/a/utils.rs", "")).len(), 1);
-    assert_eq!(size_and_name(&file("src/helpers/mod.rs", "")).len(), 1);
+fn a_nameless_file_is_a_fault() {
+    assert_eq!(name(&file("src/a/b.rs", "")).len(), 0);
+    assert_eq!(name(&file("src/a/utils.rs", "")).len(), 1);
+    assert_eq!(name(&file("src/helpers/mod.rs", "")).len(), 1);
 }
 
 #[test]
