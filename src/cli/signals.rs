@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use super::exit::Exit;
 use super::{console, running};
-use crate::engine::{Interrupt, Wish};
+use crate::engine::{Interrupt, StopRequest};
 use crate::events::Fault;
 use crate::report::escaped_line;
 
@@ -31,10 +31,10 @@ impl Signals {
         if left.is_empty() {
             return None;
         }
-        let exit = match self.0.get().map(Interrupt::wish)? {
-            Wish::None => return None,
-            Wish::Stop => Fault::Stopped.into(),
-            Wish::Detach(code) => Exit(code),
+        let exit = match self.0.get().map(Interrupt::request)? {
+            StopRequest::None => return None,
+            StopRequest::Stop => Fault::Stopped.into(),
+            StopRequest::Detach(code) => Exit(code),
         };
         let names: Vec<String> = left.iter().map(|path| path.display().to_string()).collect();
         console::say(&escaped_line(&format!(

@@ -10,10 +10,10 @@ use crate::playbook::Expression;
 
 use super::background::Pace;
 use super::outcome::{TaskResult, halts};
-use super::ready::Ready;
+use super::ready::PreparedTask;
 use super::scope::HostScope;
 
-impl Ready<'_> {
+impl PreparedTask<'_> {
     /// Returns the result of a skipped task if its condition does not hold, and `None` if it does.
     pub(super) fn skipped(&self, scope: &HostScope<'_>) -> Result<Option<TaskResult>, Failure> {
         let conditions: Vec<Expression> = self.chain.iter().flat_map(|d| d.when.iter().cloned()).collect();

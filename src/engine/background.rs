@@ -14,7 +14,7 @@ use crate::modules::{Failure, Outcome};
 
 use super::members::CallFleet;
 use super::outcome::TaskResult;
-use super::ready::Ready;
+use super::ready::PreparedTask;
 use super::scope::HostScope;
 
 /// The key of a result that says by which ID `async_status` finds the task.
@@ -43,7 +43,7 @@ pub(super) struct Job {
     local: Map<String, Value>,
 }
 
-impl Ready<'_> {
+impl PreparedTask<'_> {
     /// Returns how long the task may take because of `async`. A check run does nothing that takes long.
     pub(super) fn async_limit(&self, scope: &HostScope<'_>) -> Result<Option<Duration>, Failure> {
         let limit = self.in_seconds(scope, "async", self.task.r#async.as_ref())?;

@@ -16,14 +16,14 @@ use crate::transport::{Session, Target};
 
 use super::connections::{NoSession, failure_of, target, variables};
 use super::escalation::becomes;
-use super::interrupt::Wish;
+use super::interrupt::StopRequest;
 use super::members::{CallFleet, Limit};
-use super::ready::Ready;
+use super::ready::PreparedTask;
 use super::role_files;
 use super::scope::HostScope;
 use super::turns;
 
-impl Ready<'_> {
+impl PreparedTask<'_> {
     /// Returns the module's answer, and the name of the other host that gave it, if any.
     pub(super) async fn call(&self, scope: &HostScope<'_>) -> (Result<Outcome, Failure>, Option<String>) {
         let delegate = match self.delegate(scope) {
@@ -157,7 +157,7 @@ impl Ready<'_> {
             Kind::WouldRun { .. } if !is_planned => Ok(()),
             kind => self.engine.told(kind),
         };
-        let stopping = || self.engine.interrupt.wish() != Wish::None;
+        let stopping = || self.engine.interrupt.request() != StopRequest::None;
         let options = &self.engine.run.options;
         let playbook_dir = scope.playbook_dir();
         let name = self.fleet.name_of(host);

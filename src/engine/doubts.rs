@@ -7,7 +7,7 @@ use crate::playbook::{Directives, Task};
 
 use super::check;
 use super::included::told;
-use super::ready::Ready;
+use super::ready::PreparedTask;
 use super::walk::texts_of;
 
 /// Returns why the task's module cannot run on any host.
@@ -24,7 +24,7 @@ pub(super) fn may_be_skipped(task: &Task, chain: &[&Directives]) -> bool {
     task.is_conditional() || chain.iter().any(|directives| !directives.when.is_empty())
 }
 
-impl Ready<'_> {
+impl PreparedTask<'_> {
     /// Checks the task before it does anything: its module and arguments, and the templates that are only rendered when the module has ended.
     pub(super) fn can_succeed(&self) -> Result<(), Failure> {
         let of_arguments = || check::with_defaults(self.task, self.chain).into_iter().next();

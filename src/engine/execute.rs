@@ -348,7 +348,7 @@ impl Engine<'_> {
                 next: "find out why, then run again; running work was finished".to_owned(),
             });
         }
-        if self.interrupt.wish() == super::interrupt::Wish::None {
+        if self.interrupt.request() == super::interrupt::StopRequest::None {
             return Ok(());
         }
         Err(Halt {

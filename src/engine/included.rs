@@ -19,7 +19,7 @@ use super::check;
 use super::course::{Course, Group};
 use super::outcome::TaskResult;
 use super::read_vars;
-use super::ready::Ready;
+use super::ready::PreparedTask;
 use super::scope::HostScope;
 use super::walk::each_item_with_directives;
 
@@ -45,7 +45,7 @@ pub(super) struct Inclusion {
     local: Map<String, Value>,
 }
 
-impl Ready<'_> {
+impl PreparedTask<'_> {
     /// Reads what the task includes, and adds it to the result. A file that cannot be read fails the task.
     pub(super) fn including(&self, scope: &HostScope<'_>, end: TaskResult) -> TaskResult {
         if end.status != Status::Ok || self.task.include.is_none() {

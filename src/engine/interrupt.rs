@@ -7,7 +7,7 @@ use tokio::sync::watch;
 
 /// What the run was asked to do.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Wish {
+pub enum StopRequest {
     /// Continue.
     #[default]
     None,
@@ -20,7 +20,7 @@ pub enum Wish {
 /// Carries the request to stop to the run.
 #[derive(Clone, Debug)]
 pub struct Interrupt {
-    wish: Arc<watch::Sender<Wish>>,
+    request: Arc<watch::Sender<StopRequest>>,
 }
 
 impl Default for Interrupt {
@@ -33,7 +33,7 @@ impl Interrupt {
     /// Creates an interrupt that is not triggered yet, and that no signal triggers.
     #[must_use]
     pub fn new() -> Self {
-        Self { wish: Arc::new(watch::Sender::new(Wish::None)) }
+        Self { request: Arc::new(watch::Sender::new(StopRequest::None)) }
     }
 
     /// Creates an interrupt that SIGINT and SIGTERM trigger, from now until this process ends. SIGHUP triggers nothing and ends nothing.
@@ -67,32 +67,39 @@ impl Interrupt {
 
     /// Triggers the interrupt: first to stop, then to detach. `signal` is the signal's number.
     pub fn pull(&self, signal: u8) {
-        self.wish.send_modify(|wish| {
-            *wish = match *wish {
-                Wish::None => Wish::Stop,
-                Wish::Stop | Wish::Detach(_) => Wish::Detach(128 + signal),
+        self.request.send_modify(|request| {
+            *request = match *request {
+                StopRequest::None => StopRequest::Stop,
+                StopRequest::Stop | StopRequest::Detach(_) => StopRequest::Detach(128 + signal),
             };
         });
     }
 
     /// Returns the current request.
     #[must_use]
-    pub fn wish(&self) -> Wish {
-        *self.wish.borrow()
+    pub fn request(&self) -> StopRequest {
+        *self.request.borrow()
+    }
+
+    /// The former name of [`Interrupt::request`].
+    #[must_use]
+    #[deprecated(note = "renamed to `request`")]
+    pub fn wish(&self) -> StopRequest {
+        self.request()
     }
 
     /// Waits until the run is asked to stop.
     pub async fn stopping(&self) {
-        let mut seen = self.wish.subscribe();
+        let mut seen = self.request.subscribe();
         // The sender lives as long as `self`, so waiting can't fail.
-        let _ = seen.wait_for(|wish| *wish >= Wish::Stop).await;
+        let _ = seen.wait_for(|request| *request >= StopRequest::Stop).await;
     }
 
     /// Waits until the run is asked to detach, and returns the exit code.
     pub async fn detached(&self) -> u8 {
-        let mut seen = self.wish.subscribe();
+        let mut seen = self.request.subscribe();
         loop {
-            if let Wish::Detach(code) = *seen.borrow_and_update() {
+            if let StopRequest::Detach(code) = *seen.borrow_and_update() {
                 return code;
             }
             if seen.changed().await.is_err() {
@@ -109,9 +116,9 @@ mod tests {
     #[tokio::test]
     async fn the_first_signal_stops_and_the_second_detaches() {
         let interrupt = Interrupt::new();
-        assert_eq!(interrupt.wish(), Wish::None);
+        assert_eq!(interrupt.request(), StopRequest::None);
         interrupt.pull(2);
-        assert_eq!(interrupt.wish(), Wish::Stop);
+        assert_eq!(interrupt.request(), StopRequest::Stop);
         interrupt.stopping().await;
         interrupt.pull(15);
         assert_eq!(interrupt.detached().await, 143);

@@ -7,11 +7,11 @@ use crate::inventory::Node;
 
 use super::halt::Halt;
 use super::outcome::{TaskResult, halts};
-use super::ready::Ready;
+use super::ready::PreparedTask;
 use super::scope::HostScope;
 use crate::modules::Failure;
 
-impl Ready<'_> {
+impl PreparedTask<'_> {
     /// Runs the task for each item.
     pub(super) async fn each(&self, scope: &HostScope<'_>, items: &Node, secret: bool) -> Result<TaskResult, Halt> {
         let items = match self.items(scope, items) {

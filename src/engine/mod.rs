@@ -57,9 +57,13 @@ mod worlds;
 
 pub use execute::Means;
 pub use gathering::Gathering;
-pub use interrupt::{Interrupt, Wish};
+pub use interrupt::{Interrupt, StopRequest};
 pub use locks::Operator;
 pub use options::{Options, extra_vars, extra_vars_with};
 pub use run::{Planned, Run};
 pub use tags::Tags;
 pub use until::{window_end, window_of_day};
+
+/// The former name of [`StopRequest`].
+#[deprecated(note = "renamed to `StopRequest`")]
+pub type Wish = StopRequest;

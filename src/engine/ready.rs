@@ -19,7 +19,7 @@ use super::outcome::{TaskResult, halts};
 use super::scope::{HostScope, PlayScope};
 
 /// A task, with everything that is the same on all hosts.
-pub(super) struct Ready<'t> {
+pub(super) struct PreparedTask<'t> {
     pub(super) engine: &'t Engine<'t>,
     pub(super) play: PlayScope<'t>,
     /// The play as written.
@@ -43,7 +43,7 @@ pub(super) struct Ready<'t> {
 
 type Pick = fn(&Directives) -> Option<&Node>;
 
-impl<'t> Ready<'t> {
+impl<'t> PreparedTask<'t> {
     /// Returns the variables of `host` for this task.
     pub(super) fn scope(&self, host: &'t str, local: Map<String, Value>) -> HostScope<'t> {
         HostScope {

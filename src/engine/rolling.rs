@@ -200,7 +200,11 @@ impl Engine<'_> {
             (None, Some(host)) if self.permit.is_none() && !mending.hosts.is_empty() => {
                 let reason =
                     format!("only if the run brings back {}, and the guard agrees then", mending.hosts.join(", "));
-                Ok(Choice { host: host.clone(), verdict: Verdict { may: true, reason }, fault: Fault::MemberDown })
+                Ok(Choice {
+                    host: host.clone(),
+                    verdict: Verdict { may: true, reason, ..Verdict::default() },
+                    fault: Fault::MemberDown,
+                })
             }
             (None, _) => guard.next(ask()).await,
         };
@@ -218,7 +222,7 @@ impl Engine<'_> {
             Err(failure) => {
                 let host = remaining.first().cloned().unwrap_or_default();
                 let reason = format!("the guard could not be asked: {}", failure.msg);
-                (host, Verdict { may: false, reason }, failure.fault)
+                (host, Verdict { may: false, reason, ..Verdict::default() }, failure.fault)
             }
         };
         if !remaining.contains(&host) {

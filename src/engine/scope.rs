@@ -12,7 +12,7 @@ use super::store::{FACTS, Store};
 use super::vars_files::VarsFiles;
 use crate::ansible::{Ansible, Variables};
 use crate::inventory::{Entry, Node, UnknownNames, looks};
-use crate::playbook::{Directives, Play, Ready, Role, Scope, Variable, unrendered};
+use crate::playbook::{Directives, EngineValue, Play, Role, Scope, Variable, unrendered};
 
 /// The hosts of the play as its tasks see them.
 #[derive(Clone, Debug, Default)]
@@ -213,22 +213,24 @@ impl<'a> HostScope<'a> {
 
     /// Returns the variables of every host outside plays: those of the inventory, those learned during the run, and `-e`. A variable that cannot be
     /// rendered is left out, so that a template that uses it fails with its name.
-    fn hostvars(&self) -> Ready {
+    fn hostvars(&self) -> EngineValue {
         let hosts = self.run.inventory().host_names().chain((!self.run.known(self.host)).then_some(self.host));
-        Ready::of_entries(hosts.map(|host| (host.to_owned(), self.store.hostvars(host, || self.hostvars_of(host)))))
+        EngineValue::of_entries(
+            hosts.map(|host| (host.to_owned(), self.store.hostvars(host, || self.hostvars_of(host)))),
+        )
     }
 
-    fn hostvars_of(&self, host: &str) -> Ready {
+    fn hostvars_of(&self, host: &str) -> EngineValue {
         let scope = HostScope { with_hostvars: false, ..HostScope::new(self.run, self.store, host) };
         let entry = |name: String| {
             let value = match scope.get(&name)? {
-                Variable::Data(value) => Ready::of(&value),
+                Variable::Data(value) => EngineValue::of(&value),
                 Variable::Ready(ready) => ready,
-                Variable::Source(node) => Ready::of(&self.run.templates.value(&node, &scope).ok()?),
+                Variable::Source(node) => EngineValue::of(&self.run.templates.value(&node, &scope).ok()?),
             };
             Some((name, value))
         };
-        Ready::of_entries(scope.names().into_iter().filter_map(entry))
+        EngineValue::of_entries(scope.names().into_iter().filter_map(entry))
     }
 
     /// Returns the names of the variables for which `is_wanted` holds, sorted.

@@ -2,7 +2,7 @@
 
 use super::batch::Batch;
 use super::halt::Halt;
-use super::interrupt::Wish;
+use super::interrupt::StopRequest;
 use crate::events::Kind;
 use crate::modules::pause::typed;
 
@@ -14,7 +14,7 @@ impl Batch<'_> {
             return Ok(true);
         }
         engine.emit(Kind::Warning { text: format!("Perform task: TASK: {name} (N)o/(y)es/(c)ontinue:") })?;
-        let answer = typed(&|| engine.interrupt.wish() != Wish::None).await;
+        let answer = typed(&|| engine.interrupt.request() != StopRequest::None).await;
         engine.stop_if_asked()?;
         match answer.unwrap_or_default().trim().to_ascii_lowercase().as_str() {
             "y" | "yes" => Ok(true),

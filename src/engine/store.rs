@@ -7,7 +7,7 @@ use parking_lot::RwLock;
 use serde_json::{Map, Value};
 
 use crate::inventory::{Entry, Node};
-use crate::playbook::Ready;
+use crate::playbook::EngineValue;
 
 /// The variable with all facts of a host.
 pub(super) const FACTS: &str = "ansible_facts";
@@ -28,9 +28,9 @@ pub(super) struct Store {
 #[derive(Clone, Debug, Default)]
 struct Learned {
     /// Facts from modules, under the names that they have as variables: level 11 of Ansible's precedence.
-    facts: IndexMap<String, Ready>,
+    facts: IndexMap<String, EngineValue>,
     /// `ansible_facts`; none before the first fact.
-    all: Option<Ready>,
+    all: Option<EngineValue>,
     /// Variables from `include_vars`: level 18. They may hold templates.
     included: Vec<Entry>,
     /// Variables from `set_fact` and `register`: level 19.
@@ -38,7 +38,7 @@ struct Learned {
     /// The number of changes so far.
     changes: u64,
     /// The cached `hostvars` of the host, until something more is learned.
-    hostvars: Option<Ready>,
+    hostvars: Option<EngineValue>,
 }
 
 impl Store {
@@ -67,9 +67,9 @@ impl Store {
     /// Adds facts about the host.
     pub(super) fn learn(&self, host: &str, facts: &Map<String, Value>) {
         self.change(host, |learned| {
-            learned.facts.extend(facts.iter().map(|(name, value)| (name.clone(), Ready::of(value))));
+            learned.facts.extend(facts.iter().map(|(name, value)| (name.clone(), EngineValue::of(value))));
             let all = learned.facts.iter().map(|(name, value)| (in_dictionary(name).to_owned(), value.clone()));
-            learned.all = Some(Ready::of_entries(all));
+            learned.all = Some(EngineValue::of_entries(all));
         });
     }
 
@@ -95,9 +95,9 @@ impl Store {
     }
 
     /// Returns the fact with that name; `ansible_facts` is all of them, without their prefix.
-    pub(super) fn fact(&self, host: &str, name: &str) -> Option<Ready> {
+    pub(super) fn fact(&self, host: &str, name: &str) -> Option<EngineValue> {
         if name == FACTS {
-            return Some(self.look(host, |learned| learned.all.clone()).unwrap_or_else(|| Ready::of_entries([])));
+            return Some(self.look(host, |learned| learned.all.clone()).unwrap_or_else(|| EngineValue::of_entries([])));
         }
         self.look(host, |learned| learned.facts.get(name).cloned())
     }
@@ -132,7 +132,7 @@ impl Store {
     }
 
     /// Returns the `hostvars` of the host: the cached value, unless something was learned since.
-    pub(super) fn hostvars(&self, host: &str, make: impl FnOnce() -> Ready) -> Ready {
+    pub(super) fn hostvars(&self, host: &str, make: impl FnOnce() -> EngineValue) -> EngineValue {
         if let Some(made) = self.look(host, |learned| learned.hostvars.clone()) {
             return made;
         }

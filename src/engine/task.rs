@@ -21,7 +21,7 @@ use super::fleet::PlayFleet;
 use super::halt::{Break, Halt, input};
 use super::meta::action;
 use super::outcome::{TaskResult, halts, worst};
-use super::ready::Ready;
+use super::ready::PreparedTask;
 use super::round::Turn;
 use super::run::Planned;
 use super::scope::{HostScope, Lists, PlayScope};
@@ -53,7 +53,7 @@ impl AllEnds {
     }
 }
 
-impl<'t> Ready<'t> {
+impl<'t> PreparedTask<'t> {
     /// Runs the task on one host, unless the run is to stop or can no longer write its journal.
     async fn begun_on(&self, host: &'t str, local: Map<String, Value>) -> HostEnd {
         // When the run is asked to stop, running tasks finish and no more start.
@@ -82,14 +82,20 @@ struct Shared<'b> {
 }
 
 impl<'b> Shared<'b> {
-    fn ready<'t>(&self, lists: &'t Lists, chain: &'t [&'b Directives], task: &'t Task, row: &'static Row) -> Ready<'t>
+    fn ready<'t>(
+        &self,
+        lists: &'t Lists,
+        chain: &'t [&'b Directives],
+        task: &'t Task,
+        row: &'static Row,
+    ) -> PreparedTask<'t>
     where
         'b: 't,
     {
         let Self { engine, play, planned, turn } = *self;
         let (name, vars, files) = (&planned.name, &play.directives.vars, &planned.files);
         let scope = PlayScope { name, folder: &planned.folder, vars, files, lists, turn };
-        Ready {
+        PreparedTask {
             engine,
             play: scope,
             written_play: play,
@@ -162,7 +168,8 @@ impl<'b> Batch<'b> {
         let name = about.name.clone();
         work.begin(group, about, &targets, |teller| {
             Box::pin(async move {
-                let ready = Ready { name, sharers: sharers.as_deref(), ..shared.ready(&lists, &chain, task, row) };
+                let ready =
+                    PreparedTask { name, sharers: sharers.as_deref(), ..shared.ready(&lists, &chain, task, row) };
                 let (ready, teller) = (&ready, &teller);
                 let mut each: Vec<BoxFuture<'_, ()>> = Vec::new();
                 for (host, local) in &locals {
@@ -176,7 +183,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Returns what a task is about, by its keywords as its first host sees them, and on how many hosts it runs at a time.
-    fn about(&self, ready: &Ready<'_>, first: &str, handler: bool) -> (About, usize) {
+    fn about(&self, ready: &PreparedTask<'_>, first: &str, handler: bool) -> (About, usize) {
         let (task, row) = (ready.task, ready.row);
         let scope = ready.scope(first, self.failure_vars(first));
         let once = (row.once_per_batch || ready.flag(&scope, "run_once", |d| d.run_once.as_ref()).unwrap_or(false))
@@ -314,13 +321,13 @@ impl<'b> Batch<'b> {
         .into())
     }
 
-    fn width(&self, ready: &Ready<'_>, scope: &HostScope<'_>) -> usize {
+    fn width(&self, ready: &PreparedTask<'_>, scope: &HostScope<'_>) -> usize {
         let throttle = ready.said(scope, |d| d.throttle.as_ref()).ok().flatten().as_ref().and_then(int);
         let throttle = throttle.and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0).unwrap_or(usize::MAX);
         self.engine.run.options.forks.min(throttle).max(1)
     }
 
-    fn is_fatal(&self, ready: &Ready<'_>, scope: &HostScope<'_>) -> bool {
+    fn is_fatal(&self, ready: &PreparedTask<'_>, scope: &HostScope<'_>) -> bool {
         let said = match ready.said(scope, |d| d.any_errors_fatal.as_ref()) {
             Ok(Some(value)) => Some(value),
             _ => self.play.any_errors_fatal.as_ref().and_then(|node| ready.rendered(scope, node).ok()),

@@ -15,7 +15,7 @@ use super::execute::Engine;
 use super::guards;
 use super::halt::{Halt, input};
 use super::outcome::TaskResult;
-use super::ready::Ready;
+use super::ready::PreparedTask;
 use super::run::{Planned, Run};
 
 /// An inventory, and the merged variables of its hosts.
@@ -79,7 +79,7 @@ impl Engine<'_> {
     }
 }
 
-impl Ready<'_> {
+impl PreparedTask<'_> {
     /// Tells whether `add_host` or `group_by` changes anything.
     pub(super) fn adding(&self, host: &str, mut end: TaskResult) -> TaskResult {
         let added = growths(host, &end.result, &self.task.place);

@@ -1,5 +1,7 @@
 //! The stream of a run's events: the terminal, JSON output and the journal read it, and the run's state is folded from it.
 
+mod cause;
+mod earlier;
 mod emitter;
 mod fault;
 mod masking;
@@ -11,6 +13,8 @@ mod sink;
 mod state;
 mod stream;
 
+pub use cause::Cause;
+pub use earlier::cause_in;
 pub use emitter::Emitter;
 pub use fault::Fault;
 pub use owed::{Changed, Owed};
@@ -20,4 +24,4 @@ pub use sink::{Sink, SinkError};
 pub use state::{
     Backup, Counters, Defragmented, Downgraded, Halt, Rolled, Seen, Standing, State, TaskFailure, Upgraded,
 };
-pub use stream::{Diff, Event, Kind, PathStep, Status, ToCome, Verdict};
+pub use stream::{Diff, Event, Kind, PathStep, Phase, Status, ToCome, Verdict};

@@ -30,7 +30,7 @@ mod tests {
 
     #[test]
     fn reads_what_a_guard_says() {
-        let verdict = |reason: String| Verdict { may: true, reason };
+        let verdict = |reason: String| Verdict { may: true, reason, ..Verdict::default() };
         let said = |left, quorum| verdict(format!("a follower; 3 of 3 healthy, {}", remaining(left, quorum)));
         assert_eq!(said(2, 2).keeps_quorum(), Some(true));
         assert_eq!(said(0, 1).keeps_quorum(), Some(false));

@@ -222,6 +222,7 @@ impl State {
             | Kind::WayChanged { .. }
             | Kind::ActPlanned { .. }
             | Kind::WouldRun { .. }
+            | Kind::MemberPhase { .. }
             | Kind::TaskStarted { .. }
             | Kind::GoAlone { .. }
             | Kind::TaskGoesOn { .. }

@@ -49,12 +49,28 @@ pub struct Diff {
 }
 
 /// The guard's answer to "may this host be next?".
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Verdict {
     /// Whether the host may be next.
     pub may: bool,
     /// The reason, with the numbers.
     pub reason: String,
+    /// How many voters serve while the host's members are stopped. Of several clusters, the one with the fewest to spare counts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub left: Option<usize>,
+    /// How many voters that cluster needs to serve.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub quorum: Option<usize>,
+}
+
+/// Where a member is in its transaction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Phase {
+    /// It is stopping, stopped or starting.
+    Down,
+    /// It answers again, and may still have to catch up.
+    Serving,
 }
 
 /// Something that may stop a member after the run has ended.
@@ -343,6 +359,13 @@ pub enum Kind {
     Rescued {
         /// The host.
         host: String,
+    },
+    /// The transaction of a member has reached another phase.
+    MemberPhase {
+        /// The host.
+        host: String,
+        /// The phase.
+        phase: Phase,
     },
     /// The transaction of a member ended.
     MemberRolled {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use secrecy::SecretString;
 use serde_json::{Map, Value};
 
-use crate::events::{Diff, Fault, Kind};
+use crate::events::{Cause, Diff, Fault, Kind};
 use crate::transport::BoxFuture;
 
 /// A module: the code behind the name in a task.
@@ -48,7 +48,9 @@ pub(crate) const NOT_ASKED: &str = "not_asked";
 pub struct Failure {
     /// The kind, which decides the exit code.
     pub fault: Fault,
-    /// What failed and where, expected and found, the host's state, what to do next: at most four lines.
+    /// The host, what happened there, and the next step.
+    pub cause: Box<Cause>,
+    /// The cause in words, as playbooks see it. The methods keep both in step.
     pub msg: String,
     /// The return values other than `msg`.
     pub result: Map<String, Value>,
@@ -217,7 +219,39 @@ impl Failure {
     /// Returns a failure of that kind without return values.
     #[must_use]
     pub fn new(fault: Fault, msg: impl Into<String>) -> Self {
-        Self { fault, msg: msg.into(), result: Map::new(), lost: false }
+        Self::of(fault, Cause::new(msg))
+    }
+
+    /// Returns a failure on a host. `what` says what was expected and found, and in which state the host is.
+    #[must_use]
+    pub fn on(fault: Fault, host: &str, what: impl Into<String>) -> Self {
+        Self::of(fault, Cause::on(host, what))
+    }
+
+    /// Returns a failure with this cause.
+    #[must_use]
+    pub fn of(fault: Fault, cause: Cause) -> Self {
+        Self { fault, msg: cause.to_string(), cause: Box::new(cause), result: Map::new(), lost: false }
+    }
+
+    /// Sets what the operator should do next.
+    #[must_use]
+    pub fn with_next(self, next: impl Into<String>) -> Self {
+        self.amended(|cause| cause.next = Some(next.into()))
+    }
+
+    /// Adds a line that is shown last.
+    #[must_use]
+    pub fn with_note(self, note: impl Into<String>) -> Self {
+        self.amended(|cause| cause.notes.push(note.into()))
+    }
+
+    /// Changes the cause, and the message with it.
+    #[must_use]
+    pub fn amended(mut self, change: impl FnOnce(&mut Cause)) -> Self {
+        change(&mut self.cause);
+        self.msg = self.cause.to_string();
+        self
     }
 
     /// Returns the failure for a lost connection.
@@ -236,7 +270,7 @@ impl Failure {
 
 /// Returns a refusal with the reason why the host can't be worked on; nothing was changed.
 pub(super) fn refused(host: &str, what: impl std::fmt::Display) -> Failure {
-    Failure::new(Fault::Refused, format!("{host}: {what}"))
+    Failure::on(Fault::Refused, host, what.to_string())
 }
 
 impl From<crate::remote::RemoteError> for Failure {

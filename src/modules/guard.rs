@@ -122,7 +122,7 @@ pub struct OnHost {
 
 /// A request to stop members, made for tasks of any kind.
 #[derive(Clone, Copy)]
-pub struct Wish<'a> {
+pub struct PermissionRequest<'a> {
     /// The hosts of the inventory; probing a host connects if necessary.
     pub fleet: &'a dyn Fleet,
     /// The hosts whose members are to be stopped, in the order of their requests; never empty.
@@ -132,6 +132,10 @@ pub struct Wish<'a> {
     /// Emits an event: `Progress` or `Warning`.
     pub say: &'a (dyn Fn(Kind) -> Result<(), Failure> + Send + Sync),
 }
+
+/// The former name of [`PermissionRequest`].
+#[deprecated(note = "renamed to `PermissionRequest`")]
+pub type Wish<'a> = PermissionRequest<'a>;
 
 /// The state of members after a task that had permission to stop them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -190,30 +194,30 @@ pub trait AnyTask: Send + Sync {
     ///
     /// # Errors
     /// If no member reports who belongs to the cluster.
-    fn cluster<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>>;
+    fn cluster<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>>;
 
     /// Chooses the next of the waiting hosts, and decides whether its members may be stopped now.
     ///
     /// # Errors
     /// If the cluster could not be queried; that counts as a refusal too.
-    fn next_to_stop<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Choice, Failure>>;
+    fn next_to_stop<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<Choice, Failure>>;
 
     /// Takes back what was done to prepare the members of the first waiting host for a stop that does not happen.
     ///
     /// # Errors
     /// If they stay prepared.
-    fn call_off<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(async move { self.back(wish).await.map(drop) })
+    fn call_off<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move { self.back(request).await.map(drop) })
     }
 
     /// Waits until the members of the first waiting host are back.
     ///
     /// # Errors
     /// If they do not come back; the failure includes their last log lines.
-    fn back<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<After, Failure>>;
+    fn back<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<After, Failure>>;
 
     /// Returns the state of each cluster that has one of these members.
-    fn conditions<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Vec<Condition>>;
+    fn conditions<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Vec<Condition>>;
 
     /// Checks before the run that the guard can do its work on a host; with `ask`, also that its question can be asked there.
     ///
@@ -255,8 +259,8 @@ pub trait AnyTask: Send + Sync {
     }
 
     /// Returns all clusters of the inventory that the guard knows or that have one of the known members, with the state of each member.
-    fn clusters<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Vec<Cluster>> {
-        let _ = wish;
+    fn clusters<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Vec<Cluster>> {
+        let _ = request;
         Box::pin(std::future::ready(Vec::new()))
     }
 }

@@ -8,7 +8,7 @@ use crate::events::Kind;
 use crate::transport::BoxFuture;
 
 use super::guard::search::Found;
-use super::guard::{Cluster, Member, OnHost, Wish};
+use super::guard::{Cluster, Member, OnHost, PermissionRequest};
 use super::row::{CheckMode, Row, RunsOn};
 use super::{Call, Failure, Fleet, Module, Outcome};
 
@@ -55,8 +55,8 @@ impl Module for GuardStatus {
                 }
                 (call.say)(kind)
             };
-            let wish = Wish { fleet: call.fleet, waiting: &[], known: &known, say: &say };
-            let clusters = guard.clusters(wish).await.into_iter().chain(unasked(&all));
+            let request = PermissionRequest { fleet: call.fleet, waiting: &[], known: &known, say: &say };
+            let clusters = guard.clusters(request).await.into_iter().chain(unasked(&all));
             let clusters: Vec<Value> = clusters.map(|one| cluster(&one, &all)).collect();
             let result = Map::from_iter([
                 ("clusters".to_owned(), Value::from(clusters)),

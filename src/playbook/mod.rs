@@ -14,8 +14,10 @@ pub use parse::{
     Included, Search, flat, from_source, included_role, included_tasks, included_vars, key_values, read, read_anyway,
 };
 pub use shipped::{SHIPPED, Shipped, was_called};
+#[expect(deprecated, reason = "the former name stays")]
+pub use template::Ready;
 pub(crate) use template::unrendered;
-pub use template::{LookupError, Ready, Scope, Templates, Variable};
+pub use template::{EngineValue, LookupError, Scope, Templates, Variable};
 pub use tree::{
     Block, Directives, Expression, Handler, HostOrder, Include, Item, LoopControl, Play, Playbook, Prompt, Role,
     Rolling, Task, TaskOrder, Vocabulary,

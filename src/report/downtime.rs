@@ -148,7 +148,10 @@ mod tests {
     }
 
     fn may_stop(host: &str) -> Kind {
-        Kind::StopAsked { host: host.into(), verdict: Verdict { may: true, reason: String::new() } }
+        Kind::StopAsked {
+            host: host.into(),
+            verdict: Verdict { may: true, reason: String::new(), ..Verdict::default() },
+        }
     }
 
     fn ended(host: &str) -> Kind {

@@ -15,6 +15,7 @@ mod markup;
 mod metrics;
 mod page;
 mod plan;
+mod sentences;
 mod short;
 mod style;
 mod terminal;

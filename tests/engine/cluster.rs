@@ -7,7 +7,7 @@ use std::time::Duration;
 use quorate::engine::{Means, Operator, Run};
 use quorate::events::Emitter;
 use quorate::inventory::Inventory;
-use quorate::modules::{After, AnyTask, Condition, OnHost, Signs, Wish};
+use quorate::modules::{After, AnyTask, Condition, OnHost, PermissionRequest, Signs};
 use quorate::transport::{
     ByteStream, ConnectError, Connector, Exec, ExecError, ExitStatus, Output, Session, Stdin, Target,
 };
@@ -354,13 +354,13 @@ impl AnyTask for Cluster {
         Signs { units: vec!["etcd.service".to_owned()], programs: Vec::new() }
     }
 
-    fn cluster<'a>(&'a self, _: Wish<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>> {
+    fn cluster<'a>(&'a self, _: PermissionRequest<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>> {
         Box::pin(async { Ok(MEMBERS.map(str::to_owned).to_vec()) })
     }
 
-    fn next_to_stop<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
+    fn next_to_stop<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
         Box::pin(async move {
-            let OnHost { host, .. } = wish.waiting.last().unwrap().clone();
+            let OnHost { host, .. } = request.waiting.last().unwrap().clone();
             let others_are_up = || self.world().members.iter().all(|(name, member)| *name == host || member.up);
             for _ in 0..20 {
                 if others_are_up() {
@@ -368,14 +368,14 @@ impl AnyTask for Cluster {
                 }
                 tokio::time::sleep(TAKES).await;
             }
-            let verdict = Verdict { may: others_are_up(), reason: "by all others".to_owned() };
+            let verdict = Verdict { may: others_are_up(), reason: "by all others".to_owned(), ..Verdict::default() };
             Ok(Choice { host, verdict, fault: Fault::MemberDown })
         })
     }
 
-    fn back<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<After, Failure>> {
+    fn back<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<After, Failure>> {
         Box::pin(async move {
-            let host = &wish.waiting.first().unwrap().host;
+            let host = &request.waiting.first().unwrap().host;
             if !MEMBERS.contains(&host.as_str()) {
                 return Ok(After::Stopped);
             }
@@ -386,7 +386,7 @@ impl AnyTask for Cluster {
         })
     }
 
-    fn conditions<'a>(&'a self, _: Wish<'a>) -> BoxFuture<'a, Vec<Condition>> {
+    fn conditions<'a>(&'a self, _: PermissionRequest<'a>) -> BoxFuture<'a, Vec<Condition>> {
         Box::pin(async move {
             let world = self.world();
             let down = world.members.iter().filter(|(_, member)| !member.up);

@@ -151,7 +151,8 @@ impl Guard for Backwards {
     fn next<'a>(&'a self, ask: Ask<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
         Box::pin(async move {
             let host = ask.remaining.last().expect("never empty").clone();
-            let verdict = Verdict { may: host != self.0, reason: "2 of 3 voters answer".to_owned() };
+            let verdict =
+                Verdict { may: host != self.0, reason: "2 of 3 voters answer".to_owned(), ..Verdict::default() };
             Ok(Choice { host, verdict, fault: self.1 })
         })
     }

@@ -46,7 +46,7 @@ impl Guard for Talks {
             let host = ask.remaining.first().expect("never empty").clone();
             let (act, text) = ("guard".to_owned(), "waits".to_owned());
             (ask.say)(Kind::Progress { host: host.clone(), act, text, done: None, total: None })?;
-            let verdict = Verdict { may: true, reason: String::new() };
+            let verdict = Verdict { may: true, reason: String::new(), ..Verdict::default() };
             Ok(Choice { host, verdict, fault: Fault::MemberDown })
         })
     }

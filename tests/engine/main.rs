@@ -24,7 +24,7 @@ mod waits;
 
 use std::sync::Mutex;
 
-use quorate::engine::{Interrupt, Options, Wish, extra_vars};
+use quorate::engine::{Interrupt, Options, StopRequest, extra_vars};
 use quorate::events::{Event, Fault, Kind, Verdict};
 use quorate::inventory::{Problem, Source};
 use quorate::modules::{Ask, Choice, Failure, Guard, Guards, vocabulary};

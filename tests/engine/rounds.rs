@@ -25,7 +25,8 @@ impl Guard for Asked {
         Box::pin(async move {
             let mut heard = self.heard.lock().unwrap();
             heard.push((ask.remaining.join(" "), ask.done.join(" ")));
-            let verdict = Verdict { may: heard.len() != self.no, reason: "as it was made".to_owned() };
+            let verdict =
+                Verdict { may: heard.len() != self.no, reason: "as it was made".to_owned(), ..Verdict::default() };
             let host = ask.remaining.last().expect("never empty").clone();
             Ok(Choice { host, verdict, fault: Fault::MemberDown })
         })

@@ -116,7 +116,7 @@ async fn a_second_signal_detaches() {
     let second = lab.clone();
     let again = tokio::spawn(async move {
         let interrupt = loop {
-            let known = second.0.lock().unwrap().interrupt.clone().filter(|i| i.wish() == Wish::Stop);
+            let known = second.0.lock().unwrap().interrupt.clone().filter(|i| i.request() == StopRequest::Stop);
             match known {
                 Some(interrupt) => break interrupt,
                 None => tokio::task::yield_now().await,

@@ -105,7 +105,7 @@ impl Hosts {
                     *asked += 1;
                     let asked = *asked;
                     let is_silent = world.silent.is_some_and(|(silent, from)| silent == host && asked >= from);
-                    if is_silent && world.interrupt.wish() == Wish::None {
+                    if is_silent && world.interrupt.request() == StopRequest::None {
                         world.interrupt.pull(15);
                     }
                     is_silent

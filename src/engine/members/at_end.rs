@@ -9,7 +9,7 @@ use super::super::batch::Batch;
 use super::super::execute::Engine;
 use super::super::fleet::PlayFleet;
 use super::super::halt::Halt;
-use super::super::interrupt::Wish;
+use super::super::interrupt::StopRequest;
 use super::asker::Asker;
 
 /// The time limit for the last check: the end of a run must not wait for members that do not answer.
@@ -30,7 +30,7 @@ impl Engine<'_> {
         let batch = Batch::new(self, play, planned, None, planned.hosts.clone());
         let (lists, chain) = (batch.lists(), [&play.directives]);
         let Some(asker) = Asker::of(PlayFleet::of(&batch, &lists, &chain)) else { return Ok(()) };
-        let longest = if self.interrupt.wish() == Wish::None { LONGEST } else { LONGEST_IF_STOPPED };
+        let longest = if self.interrupt.request() == StopRequest::None { LONGEST } else { LONGEST_IF_STOPPED };
         if asked || !unguarded.is_empty() {
             let _ = tokio::time::timeout(longest, self.look_at_clusters(&asker, unguarded)).await;
         }
@@ -39,8 +39,8 @@ impl Engine<'_> {
 
     async fn look_at_clusters(&self, asker: &Asker<'_>, unguarded: Vec<String>) {
         let (known, say) = (self.members.known(), |_: Kind| Ok(()));
-        let wish = modules::Wish { fleet: &asker.fleet, waiting: &known, known: &known, say: &say };
-        let conditions = asker.guard.conditions(wish).await;
+        let request = modules::PermissionRequest { fleet: &asker.fleet, waiting: &known, known: &known, say: &say };
+        let conditions = asker.guard.conditions(request).await;
         for one in conditions {
             let members = u64::try_from(one.members).unwrap_or(u64::MAX);
             // If the journal has failed, the other outputs still get this event.

@@ -1,7 +1,7 @@
 //! Stops that do not happen: the run is asked to stop while a guard waits, or between the guard's permission and the stop.
 
 use crate::events::{Fault, Kind};
-use crate::modules::{Failure, OnHost, Wish};
+use crate::modules::{Failure, OnHost, PermissionRequest};
 
 use super::super::execute::Engine;
 use super::super::halt::Halt;
@@ -34,8 +34,9 @@ impl Asker<'_> {
         let engine = self.fleet.engine;
         if engine.members.may_stop(on) {
             let (known, say) = (engine.members.known(), |kind: Kind| engine.told(kind));
-            let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
-            if let Err(failure) = self.guard.call_off(wish).await {
+            let request =
+                PermissionRequest { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
+            if let Err(failure) = self.guard.call_off(request).await {
                 engine.warn_once(failure.msg);
             }
         }

@@ -3,7 +3,7 @@
 use futures_util::future::join_all;
 
 use crate::events::Kind;
-use crate::modules::{Fleet as _, OnHost, Wish};
+use crate::modules::{Fleet as _, OnHost, PermissionRequest};
 use crate::remote::GateOrder;
 
 use super::super::fleet::PlayFleet;
@@ -71,7 +71,7 @@ impl Asker<'_> {
             if all.insert(host.clone()) {
                 let waiting = [OnHost { host: host.clone(), units: Vec::new() }];
                 tokio::select! {
-                    others = guard.cluster(Wish { fleet: &self.fleet, waiting: &waiting, known: &[], say: &say }) => all.extend(others.unwrap_or_default()),
+                    others = guard.cluster(PermissionRequest { fleet: &self.fleet, waiting: &waiting, known: &[], say: &say }) => all.extend(others.unwrap_or_default()),
                     () = self.engine().interrupt.stopping() => break,
                 }
             }

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 
 use crate::events::Kind;
-use crate::modules::{After, Fleet as _, OnHost, Wish};
+use crate::modules::{After, Fleet as _, OnHost, PermissionRequest};
 use crate::transport::BoxFuture;
 
 use super::asker::Asker;
@@ -67,7 +67,7 @@ impl Asker<'_> {
     async fn broken(&self) -> Vec<String> {
         let (known, say) = (self.engine().members.known(), |_: Kind| Ok(()));
         let conditions = tokio::select! {
-            conditions = self.guard.conditions(Wish { fleet: &self.fleet, waiting: &known, known: &known, say: &say }) => conditions,
+            conditions = self.guard.conditions(PermissionRequest { fleet: &self.fleet, waiting: &known, known: &known, say: &say }) => conditions,
             () = self.engine().interrupt.stopping() => Vec::new(),
         };
         if conditions.iter().all(|one| one.out.is_empty()) {
@@ -126,8 +126,9 @@ impl Asker<'_> {
         let (known, say) = (members.known(), |kind: Kind| engine.told(kind));
         let (stopped, mut is_back) = (std::mem::take(&mut members.state().may_start), false);
         for on in &stopped {
-            let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
-            is_back |= matches!(self.guard.back(wish).await, Ok(After::Back));
+            let request =
+                PermissionRequest { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
+            is_back |= matches!(self.guard.back(request).await, Ok(After::Back));
         }
         is_back
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::events::{Fault, Kind, Verdict};
-use crate::modules::{After, Choice, Failure, OnHost, Wish};
+use crate::modules::{After, Choice, Failure, OnHost, PermissionRequest};
 use crate::remote::Lock;
 
 use super::super::halt::{Halt, after_a_no};
@@ -192,10 +192,15 @@ impl Asker<'_> {
         let freed = std::mem::take(&mut engine.members.state().freed);
         for freed in freed {
             let known = engine.members.known();
-            let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(&freed), known: &known, say: &say };
+            let request = PermissionRequest {
+                fleet: &self.fleet,
+                waiting: std::slice::from_ref(&freed),
+                known: &known,
+                say: &say,
+            };
             // A member that does not come back is reported by the guard, which finds it missing.
             tokio::select! {
-                _ = self.guard.back(wish) => {
+                _ = self.guard.back(request) => {
                     if !engine.progress(|progress| progress.running.contains(&freed.host)) {
                         engine.members.state().may_start.retain(|on| *on != freed);
                     }
@@ -207,10 +212,10 @@ impl Asker<'_> {
         let known = engine.members.known();
         let waiting: Vec<OnHost> = engine.members.state().may_ask();
         engine.members.state().asked_about.clone_from(&waiting);
-        let wish = Wish { fleet: &self.fleet, waiting: &waiting, known: &known, say: &say };
+        let request = PermissionRequest { fleet: &self.fleet, waiting: &waiting, known: &known, say: &say };
         if let Some(lock) = self.lock.and_then(Lock::named) {
             // The guard chooses from the cluster of the first.
-            self.lock_cluster(waiting.first().unwrap_or(on), wish, &lock).await?;
+            self.lock_cluster(waiting.first().unwrap_or(on), request, &lock).await?;
         }
         engine.locks_hold().await?;
         let cluster: Vec<String> = match self.lock {
@@ -220,7 +225,7 @@ impl Asker<'_> {
         self.put_gates_on(&cluster).await.map_err(|failure| Halt::of_failure(&failure))?;
         // The gates have found the members that the play leaves out, so they too are asked through their own hosts.
         let known = engine.members.known();
-        let wish = Wish { known: &known, ..wish };
+        let request = PermissionRequest { known: &known, ..request };
         let changed = task_runs || engine.progress(|progress| progress.changed);
         // As in a rolling play, a "no" before the first change is a refusal.
         let meant = |fault: Fault| match fault {
@@ -228,12 +233,16 @@ impl Asker<'_> {
             _ if changed => fault,
             _ => Fault::Refused,
         };
-        let Choice { host, verdict, fault } = match self.guard.next_to_stop(wish).await {
+        let Choice { host, verdict, fault } = match self.guard.next_to_stop(request).await {
             Ok(choice) => choice,
             Err(failure) if failure.fault == Fault::Stopped => return Err(engine.gave_up(failure)),
             Err(failure) => {
                 let reason = format!("the guard could not be asked: {}", failure.msg);
-                Choice { host: on.host.clone(), verdict: Verdict { may: false, reason }, fault: failure.fault }
+                Choice {
+                    host: on.host.clone(),
+                    verdict: Verdict { may: false, reason, ..Verdict::default() },
+                    fault: failure.fault,
+                }
             }
         };
         if !verdict.may && matches!(fault, Fault::MemberDown | Fault::QuorumLost | Fault::Unreachable) {
@@ -263,8 +272,9 @@ impl Asker<'_> {
     pub(super) async fn tell_if_refused(&self, on: &OnHost) {
         self.look_for_members().await;
         let (known, say) = (self.engine().members.known(), |_: Kind| Ok(()));
-        let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
-        for one in self.guard.conditions(wish).await {
+        let request =
+            PermissionRequest { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
+        for one in self.guard.conditions(request).await {
             // A member that is down goes first, if the run restarts it too.
             for (host, why) in one.out.iter().filter(|(host, _)| self.fleet.play.lists.all.contains(host)) {
                 self.engine().warn_once(format!(
@@ -283,12 +293,12 @@ impl Asker<'_> {
     }
 
     /// Takes the lock on all hosts of a cluster when a task first stops one of its members, including hosts that the run leaves out.
-    async fn lock_cluster(&self, on: &OnHost, wish: Wish<'_>, lock: &Lock) -> Result<(), Halt> {
+    async fn lock_cluster(&self, on: &OnHost, request: PermissionRequest<'_>, lock: &Lock) -> Result<(), Halt> {
         let engine = self.engine();
         if engine.members.state().locked.contains(&on.host) {
             return Ok(());
         }
-        let one = Wish { waiting: std::slice::from_ref(on), ..wish };
+        let one = PermissionRequest { waiting: std::slice::from_ref(on), ..request };
         // If the member does not answer, the others are unknown; the guard reports that.
         let hosts = tokio::select! {
             hosts = self.guard.cluster(one) => hosts.unwrap_or_else(|_| vec![on.host.clone()]),
@@ -321,8 +331,9 @@ impl Asker<'_> {
 
     pub(super) async fn is_back_within(&self, on: &OnHost, time: Duration) -> bool {
         let (known, say) = (self.engine().members.known(), |kind: Kind| self.engine().told(kind));
-        let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
-        matches!(tokio::time::timeout(time, self.guard.back(wish)).await, Ok(Ok(After::Back)))
+        let request =
+            PermissionRequest { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
+        matches!(tokio::time::timeout(time, self.guard.back(request)).await, Ok(Ok(After::Back)))
     }
 
     /// Waits briefly for members that were ended past systemd, which therefore cannot say whether they will start. Otherwise they count as left down.
@@ -353,8 +364,9 @@ impl Asker<'_> {
         let known = engine.members.known();
         loop {
             let over = is_over();
-            let wish = Wish { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
-            match self.guard.back(wish).await {
+            let request =
+                PermissionRequest { fleet: &self.fleet, waiting: std::slice::from_ref(on), known: &known, say: &say };
+            match self.guard.back(request).await {
                 Ok(After::Back) => {
                     self.end_turn(on).await;
                     return Ok(());

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use crate::events::{Fault, Kind};
 use crate::modules::guard::carriers::Carriers;
 use crate::modules::guard::jobs::is_changing;
-use crate::modules::guard::{After, OnHost, Wish, last_words};
+use crate::modules::guard::{After, OnHost, PermissionRequest, last_words};
 use crate::modules::{Failure, Fleet};
 use crate::remote::{Probe, RemotePath, UnitState};
 
@@ -49,28 +49,33 @@ impl Now {
 
 impl Described {
     /// Waits for these members, and for those that could not serve without them.
-    pub(super) async fn are_back(&self, wish: &Wish<'_>, on: &OnHost) -> Result<After, Failure> {
-        let history = History::of(wish.fleet, &self.name);
+    pub(super) async fn are_back(&self, request: &PermissionRequest<'_>, on: &OnHost) -> Result<After, Failure> {
+        let history = History::of(request.fleet, &self.name);
         let is_early = history.lock().early.iter().any(|early| early.host == on.host);
-        if self.host_is_back(wish, on, is_early).await? == After::Stopped {
+        if self.host_is_back(request, on, is_early).await? == After::Stopped {
             return Ok(After::Stopped);
         }
         history.lock().mended = None;
         history.lock().back.insert(on.host.clone(), Instant::now());
-        let hosts = self.hosts_of(wish.fleet, &on.host)?;
+        let hosts = self.hosts_of(request.fleet, &on.host)?;
         let is_due = |early: &mut OnHost| !is_early && hosts.contains(&early.host.as_str());
         let due: Vec<OnHost> = history.lock().early.extract_if(.., is_due).collect();
         for early in due {
-            self.host_is_back(wish, &early, false).await?;
+            self.host_is_back(request, &early, false).await?;
         }
         Ok(After::Back)
     }
 
-    async fn host_is_back(&self, wish: &Wish<'_>, on: &OnHost, is_early: bool) -> Result<After, Failure> {
+    async fn host_is_back(
+        &self,
+        request: &PermissionRequest<'_>,
+        on: &OnHost,
+        is_early: bool,
+    ) -> Result<After, Failure> {
         let Some(of) = self.hosts.get(&on.host) else { return Ok(After::Back) };
         let started = Instant::now();
         let seats = loop {
-            match self.seats_on(wish.fleet, &on.host, wish.known).await {
+            match self.seats_on(request.fleet, &on.host, request.known).await {
                 Err(failure) if failure.lost && started.elapsed() < of.catch_up_timeout => {
                     tokio::time::sleep(RECONNECT).await
                 }
@@ -79,7 +84,7 @@ impl Described {
         };
         for seat in seats.iter().filter(|seat| seat.is_among(on)) {
             let unit = seat.units.iter().find(|unit| on.units.contains(unit)).map_or(seat.first_unit(), String::as_str);
-            if Box::pin(self.is_back(wish, seat, unit, is_early)).await? == After::Stopped {
+            if Box::pin(self.is_back(request, seat, unit, is_early)).await? == After::Stopped {
                 return Ok(After::Stopped);
             }
         }
@@ -89,19 +94,19 @@ impl Described {
     /// Waits for the member that was last in this unit.
     async fn is_back<'s>(
         &self,
-        wish: &Wish<'_>,
+        request: &PermissionRequest<'_>,
         seat: &'s Seat,
         mut unit: &'s str,
         is_early: bool,
     ) -> Result<After, Failure> {
         let host = seat.host.as_str();
-        let member = self.member(wish.fleet, host)?;
+        let member = self.member(request.fleet, host)?;
         let (started, limit) = (Instant::now(), member.of.catch_up_timeout);
         let (mut starts, mut why, mut said) = (None, "it does not answer".to_owned(), String::new());
         let (mut revived, mut again) = (member.of.revive.is_none() && member.of.drain.is_none(), PAUSE);
         let mut took = Duration::ZERO;
         loop {
-            let (probe, state) = match state(wish.fleet, seat, &mut unit).await {
+            let (probe, state) = match state(request.fleet, seat, &mut unit).await {
                 Ok(found) => found,
                 // The host may still be booting.
                 Err(failure) if failure.lost && started.elapsed() < limit => {
@@ -112,13 +117,15 @@ impl Described {
             };
             let first = *starts.get_or_insert(state.n_restarts().unwrap_or_default());
             let now = match Now::of(&state, first, is_changing(&probe, &state).await) {
-                Now::Stopped if Carriers::has(wish.fleet, unit) && probe.members(&[], &[]).await?.1.runs() => Now::Runs,
+                Now::Stopped if Carriers::has(request.fleet, unit) && probe.members(&[], &[]).await?.1.runs() => {
+                    Now::Runs
+                }
                 Now::Runs if !has_files(&probe, &member.files()?).await? => Now::Stopped,
                 now => now,
             };
             match now {
                 Now::Stopped => return Ok(After::Stopped),
-                Now::Gone(how) => return Err(self.gone((wish, &probe), host, unit, &how).await),
+                Now::Gone(how) => return Err(self.gone((request, &probe), host, unit, &how).await),
                 Now::Changes => why = format!("systemd reports {} ({})", state.active_state(), state.sub_state()),
                 Now::Runs => {
                     let asked = Instant::now();
@@ -128,7 +135,7 @@ impl Described {
                         return Ok(After::Back);
                     }
                     if !revived {
-                        match member.in_unit(unit).revive(&seen, wish.say).await {
+                        match member.in_unit(unit).revive(&seen, request.say).await {
                             Ok(()) => revived = true,
                             Err(failure) => {
                                 why = failure.msg;
@@ -136,7 +143,7 @@ impl Described {
                                 again *= 2;
                             }
                         }
-                    } else if let Some(not_yet) = self.lacks(wish, &seen).await {
+                    } else if let Some(not_yet) = self.lacks(request, &seen).await {
                         why = not_yet;
                     } else {
                         return Ok(After::Back);
@@ -148,12 +155,12 @@ impl Described {
                     "not healthy after {} s: {why}\nif it only needs more time, raise the guard's `catch_up_timeout`",
                     started.elapsed().as_secs()
                 );
-                return Err(self.gone((wish, &probe), host, unit, &why).await);
+                return Err(self.gone((request, &probe), host, unit, &why).await);
             }
             if said != why && started.elapsed() > RECONNECT {
                 said.clone_from(&why);
                 let (host, act) = (host.to_owned(), "catch up".to_owned());
-                (wish.say)(Kind::Progress { host, act, text: said.clone(), done: None, total: None })?;
+                (request.say)(Kind::Progress { host, act, text: said.clone(), done: None, total: None })?;
             }
             // A question may start a whole virtual machine, which the member needs more.
             tokio::time::sleep(PAUSE.max(took)).await;
@@ -161,7 +168,7 @@ impl Described {
     }
 
     /// Returns why a member that runs is not back yet.
-    async fn lacks(&self, wish: &Wish<'_>, seen: &Seen) -> Option<String> {
+    async fn lacks(&self, request: &PermissionRequest<'_>, seen: &Seen) -> Option<String> {
         if let Err(why) = &seen.health {
             return Some(why.clone());
         }
@@ -169,11 +176,11 @@ impl Described {
         if needed.is_none() && seen.size.is_none() {
             return None;
         }
-        let seats = self.seats_around(wish.fleet, &on, wish.known).await.ok()?;
+        let seats = self.seats_around(request.fleet, &on, request.known).await.ok()?;
         if needed.is_none() && seen.size >= seats.first().map(Vec::len) {
             return None;
         }
-        let members = self.ask_all(wish.fleet, &seats).await.ok()?.concat();
+        let members = self.ask_all(request.fleet, &seats).await.ok()?.concat();
         // It may have started as a cluster of its own.
         let own = members.iter().find(|other| other.seat.is_among(&on)).and_then(|own| own.health.clone().err());
         // The cluster still has to recover from the stop, which it cannot while another member is down.
@@ -181,10 +188,16 @@ impl Described {
     }
 
     /// The failure for a member that does not come back, with the last lines of its journal.
-    async fn gone(&self, (wish, probe): (&Wish<'_>, &Probe), host: &str, unit: &str, why: &str) -> Failure {
+    async fn gone(
+        &self,
+        (request, probe): (&PermissionRequest<'_>, &Probe),
+        host: &str,
+        unit: &str,
+        why: &str,
+    ) -> Failure {
         let (mut fault, mut others) = (Fault::MemberDown, String::new());
         let on = OnHost { host: host.to_owned(), units: vec![unit.to_owned()] };
-        if let Some(members) = self.look(wish.fleet, &on, wish.known).await.unwrap_or_default().first() {
+        if let Some(members) = self.look(request.fleet, &on, request.known).await.unwrap_or_default().first() {
             let count = Count::of(members, Some(&on), self.hosts.get(host).and_then(|of| of.stay));
             let (left, all) =
                 (members.iter().filter(|seen| seen.is_healthy() && !seen.seat.is_among(&on)).count(), members.len());

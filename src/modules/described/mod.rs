@@ -32,7 +32,9 @@ use crate::remote::{GateRule, Probe};
 use crate::transport::BoxFuture;
 
 use super::guard::whole_host::WholeHost;
-use super::guard::{After, AnyTask, Ask, Choice, Cluster, Condition, Guard, OnHost, Signs, Wish, fits_one};
+use super::guard::{
+    After, AnyTask, Ask, Choice, Cluster, Condition, Guard, OnHost, PermissionRequest, Signs, fits_one,
+};
 use super::{Failure, Fleet};
 use description::Description;
 pub(super) use look::Described;
@@ -105,7 +107,11 @@ impl Guard for Described {
             let _marks: Vec<WholeHost> = ask.remaining.iter().map(|host| WholeHost::mark(ask.fleet, host)).collect();
             let waiting: Vec<OnHost> =
                 ask.remaining.iter().map(|host| OnHost { host: host.clone(), units: Vec::new() }).collect();
-            self.permitted(Wish { fleet: ask.fleet, waiting: &waiting, known: &[], say: ask.say }, ask.order).await
+            self.permitted(
+                PermissionRequest { fleet: ask.fleet, waiting: &waiting, known: &[], say: ask.say },
+                ask.order,
+            )
+            .await
         })
     }
 }
@@ -119,39 +125,40 @@ impl AnyTask for Described {
         Signs { units, programs: Vec::new() }
     }
 
-    fn cluster<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>> {
+    fn cluster<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>> {
         Box::pin(async move {
-            let Some(first) = wish.waiting.first() else { return Ok(Vec::new()) };
+            let Some(first) = request.waiting.first() else { return Ok(Vec::new()) };
             // A host is locked once, whichever of its members stops first.
-            let clusters = self.seats(wish.fleet, &self.hosts_of(wish.fleet, &first.host)?, wish.known).await?;
+            let clusters =
+                self.seats(request.fleet, &self.hosts_of(request.fleet, &first.host)?, request.known).await?;
             let hosts: BTreeSet<String> = clusters.into_iter().flatten().map(|(seat, _)| seat.host).collect();
             Ok(hosts.into_iter().collect())
         })
     }
 
-    fn next_to_stop<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
-        Box::pin(async move { self.permitted(wish, TaskOrder::LeaderLast).await })
+    fn next_to_stop<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
+        Box::pin(async move { self.permitted(request, TaskOrder::LeaderLast).await })
     }
 
-    fn call_off<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<(), Failure>> {
+    fn call_off<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(async move {
-            let Some(on) = wish.waiting.first() else { return Ok(()) };
-            Described::call_off(self, wish.fleet, &on.host, wish.say).await
+            let Some(on) = request.waiting.first() else { return Ok(()) };
+            Described::call_off(self, request.fleet, &on.host, request.say).await
         })
     }
 
-    fn back<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<After, Failure>> {
+    fn back<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<After, Failure>> {
         Box::pin(async move {
-            let Some(on) = wish.waiting.first() else { return Ok(After::Back) };
-            self.are_back(&wish, on).await
+            let Some(on) = request.waiting.first() else { return Ok(After::Back) };
+            self.are_back(&request, on).await
         })
     }
 
-    fn conditions<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Vec<Condition>> {
+    fn conditions<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Vec<Condition>> {
         Box::pin(async move {
             let mut found = Vec::new();
-            let is_known = |hosts: &[&str]| wish.known.iter().any(|on| hosts.contains(&on.host.as_str()));
-            for (cluster, looked) in self.look_at_all(wish.fleet, wish.known, is_known).await {
+            let is_known = |hosts: &[&str]| request.known.iter().any(|on| hosts.contains(&on.host.as_str()));
+            for (cluster, looked) in self.look_at_all(request.fleet, request.known, is_known).await {
                 let Ok(members) = looked else { continue };
                 let out = members.iter().filter_map(|seen| Some((seen.seat.host.clone(), seen.health.clone().err()?)));
                 found.push(Condition { cluster, members: members.len(), out: out.collect() });
@@ -194,8 +201,8 @@ impl AnyTask for Described {
         self.without_members(fleet).into_iter().collect()
     }
 
-    fn clusters<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Vec<Cluster>> {
-        Box::pin(self.status(wish))
+    fn clusters<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Vec<Cluster>> {
+        Box::pin(self.status(request))
     }
 }
 

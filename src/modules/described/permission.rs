@@ -11,7 +11,7 @@ use super::turn::{PATIENCE, Turn, Wait};
 use crate::events::{Fault, Kind};
 use crate::modules::guard::shutdowns::warn;
 use crate::modules::guard::waits::{gave_up, unless_stopped};
-use crate::modules::guard::{Choice, OnHost, Wish};
+use crate::modules::guard::{Choice, OnHost, PermissionRequest};
 use crate::modules::{Failure, Fleet};
 use crate::playbook::TaskOrder;
 
@@ -20,14 +20,14 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 impl Described {
     /// Waits until one of the waiting hosts may stop its members, or the answer is certainly no. Prepares the members for their stop.
-    pub(super) async fn permitted(&self, wish: Wish<'_>, order: TaskOrder) -> Result<Choice, Failure> {
+    pub(super) async fn permitted(&self, request: PermissionRequest<'_>, order: TaskOrder) -> Result<Choice, Failure> {
         let mut drained = Vec::new();
-        let answer = Box::pin(self.awaited(wish, order, &mut drained)).await;
+        let answer = Box::pin(self.awaited(request, order, &mut drained)).await;
         let may = answer.as_ref().is_ok_and(|choice| choice.verdict.may);
         for seen in drained.iter().filter(|_| !may) {
             // The stop does not happen. Its reason matters more than a member that could not be revived.
-            if let Err(failure) = self.member_of(wish.fleet, seen)?.revive(seen, wish.say).await {
-                (wish.say)(Kind::Warning {
+            if let Err(failure) = self.member_of(request.fleet, seen)?.revive(seen, request.say).await {
+                (request.say)(Kind::Warning {
                     text: format!("{}\nthe next run that asks the guard tries again", failure.msg),
                 })?;
             }
@@ -36,24 +36,33 @@ impl Described {
     }
 
     /// Asks the clusters of the first waiting host. Also returns those that wait and stop members of no other clusters.
-    async fn look_for(&self, wish: Wish<'_>, first: &OnHost) -> Result<(Vec<Vec<Seen>>, Vec<OnHost>), Failure> {
-        let all = self.seats(wish.fleet, &self.hosts_of(wish.fleet, &first.host)?, wish.known).await?;
+    async fn look_for(
+        &self,
+        request: PermissionRequest<'_>,
+        first: &OnHost,
+    ) -> Result<(Vec<Vec<Seen>>, Vec<OnHost>), Failure> {
+        let all = self.seats(request.fleet, &self.hosts_of(request.fleet, &first.host)?, request.known).await?;
         let (own, others): (Vec<_>, Vec<_>) = all.into_iter().partition(|seats| has(seats, first));
         let is_in = |clusters: &[Vec<_>], on| clusters.iter().any(|seats| has(seats, on));
-        let waiting = wish.waiting.iter().filter(|on| is_in(&own, on) && !is_in(&others, on)).cloned().collect();
-        Ok((self.ask_all(wish.fleet, &own).await?, waiting))
+        let waiting = request.waiting.iter().filter(|on| is_in(&own, on) && !is_in(&others, on)).cloned().collect();
+        Ok((self.ask_all(request.fleet, &own).await?, waiting))
     }
 
     /// Does the work of `permitted`. `drained` are the members that were prepared for their stop.
-    async fn awaited(&self, wish: Wish<'_>, order: TaskOrder, drained: &mut Vec<Seen>) -> Result<Choice, Failure> {
-        let (Wish { fleet, say, .. }, Some(first)) = (wish, wish.waiting.first()) else {
+    async fn awaited(
+        &self,
+        request: PermissionRequest<'_>,
+        order: TaskOrder,
+        drained: &mut Vec<Seen>,
+    ) -> Result<Choice, Failure> {
+        let (PermissionRequest { fleet, say, .. }, Some(first)) = (request, request.waiting.first()) else {
             return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
         };
         let (mut wait, mut said, history) = (Wait::new(), String::new(), History::of(fleet, &self.name));
         let mut is_complete = false;
         loop {
             let asked = Instant::now();
-            let (clusters, waiting) = unless_stopped(fleet, &said, self.look_for(wish, first)).await??;
+            let (clusters, waiting) = unless_stopped(fleet, &said, self.look_for(request, first)).await??;
             let (took, members) = (asked.elapsed(), clusters.concat());
             // If a host has members of several clusters, each guard is asked until all of them agree. A member is drained only once for that.
             for on in &waiting {
@@ -110,7 +119,7 @@ impl Described {
                 Ok((reason, later)) => {
                     warn(fleet, later, say)?;
                     // What drains a member takes its time, so the others are asked again.
-                    if self.prepare(wish, &turn, drained).await? {
+                    if self.prepare(request, &turn, drained).await? {
                         wait = Wait::new();
                         continue;
                     }
@@ -138,13 +147,18 @@ impl Described {
     }
 
     /// Drains the next of the members that are to stop, and returns whether there was one. Otherwise warns of what their stop costs.
-    async fn prepare(&self, wish: Wish<'_>, turn: &Turn<'_>, drained: &mut Vec<Seen>) -> Result<bool, Failure> {
+    async fn prepare(
+        &self,
+        request: PermissionRequest<'_>,
+        turn: &Turn<'_>,
+        drained: &mut Vec<Seen>,
+    ) -> Result<bool, Failure> {
         let own: Vec<&Seen> = turn.members().filter(|seen| seen.seat.is_among(turn.on)).collect();
         for seen in own {
             if drained.iter().any(|done| done.seat == seen.seat) {
                 continue;
             }
-            match self.member_of(wish.fleet, seen)?.drain(seen, wish.say).await {
+            match self.member_of(request.fleet, seen)?.drain(seen, request.say).await {
                 Ok(false) => continue,
                 Ok(true) => {}
                 Err(failure) if seen.is_healthy() || failure.lost => {
@@ -154,7 +168,7 @@ impl Described {
                 }
                 // The command is made from an answer that a broken member has not given.
                 Err(failure) if failure.fault == Fault::Input => continue,
-                Err(failure) => (wish.say)(Kind::Warning {
+                Err(failure) => (request.say)(Kind::Warning {
                     text: format!("{}\nthe member is not healthy, so it stops without that", failure.msg),
                 })?,
             }
@@ -167,7 +181,7 @@ impl Described {
                 let text = format!(
                     "{name}: a cluster of {all} has no majority without one member: it is down while {host} restarts"
                 );
-                (wish.say)(Kind::Warning { text })?;
+                (request.say)(Kind::Warning { text })?;
             }
         }
         Ok(false)

@@ -7,17 +7,17 @@ use super::seen::{Life, Seen};
 use super::turn::PATIENCE;
 use crate::modules::guard::shutdowns::Stops;
 use crate::modules::guard::whole_host::WholeHost;
-use crate::modules::guard::{Cluster, Member, Wish};
+use crate::modules::guard::{Cluster, Member, PermissionRequest};
 
 impl Described {
-    pub(super) async fn status(&self, wish: Wish<'_>) -> Vec<Cluster> {
+    pub(super) async fn status(&self, request: PermissionRequest<'_>) -> Vec<Cluster> {
         // A "yes" must hold for a reboot too.
-        let _marks: Vec<WholeHost> = self.hosts.keys().map(|host| WholeHost::mark(wish.fleet, host)).collect();
+        let _marks: Vec<WholeHost> = self.hosts.keys().map(|host| WholeHost::mark(request.fleet, host)).collect();
         let mut found = Vec::new();
-        for (name, members) in self.look_at_all(wish.fleet, wish.known, |_| true).await {
+        for (name, members) in self.look_at_all(request.fleet, request.known, |_| true).await {
             // A description that does not fit says nothing about the cluster.
             let misfit = |seen: &Seen| {
-                self.member(wish.fleet, &seen.seat.host)
+                self.member(request.fleet, &seen.seat.host)
                     .and_then(|member| member.has_variables())
                     .err()
                     .or(seen.misfit.clone())
@@ -36,8 +36,8 @@ impl Described {
                     continue;
                 }
             };
-            let missing = self.misses(wish.fleet, &members, wish.say).await.ok().flatten();
-            let problem = members.is_empty().then(|| self.without_members(wish.fleet)).flatten();
+            let missing = self.misses(request.fleet, &members, request.say).await.ok().flatten();
+            let problem = members.is_empty().then(|| self.without_members(request.fleet)).flatten();
             let row = |seen: &Seen| {
                 let of = self.hosts.get(&seen.seat.host)?;
                 Some(Member {

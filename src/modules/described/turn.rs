@@ -60,7 +60,11 @@ impl Turn<'_> {
 
     pub(super) fn choice(&self, may: bool, reason: String) -> Choice {
         let fault = self.clusters.iter().map(|members| judge::fault(members, self.of.stay)).reduce(Fault::gravest);
-        Choice { host: self.on.host.clone(), verdict: Verdict { may, reason }, fault: fault.unwrap_or(Fault::Failed) }
+        Choice {
+            host: self.on.host.clone(),
+            verdict: Verdict { may, reason, ..Verdict::default() },
+            fault: fault.unwrap_or(Fault::Failed),
+        }
     }
 
     /// Decides for all clusters. `left` is the number of stops that are still to come. With `mends`, an unhealthy member has had its time to recover.

@@ -125,9 +125,9 @@ async fn look(
     let (verdict, may_pass) = match survey.verdict(&view, host, accept_downtime, ask.remaining.len(), None).await {
         Ok(later) => {
             warn(ask.fleet, later, ask.say)?;
-            (Verdict { may: true, reason: leave(&view, host, rank) }, false)
+            (Verdict { may: true, reason: leave(&view, host, rank), ..Verdict::default() }, false)
         }
-        Err(reason) => (Verdict { may: false, reason: reason.with_remedy() }, reason.may_pass()),
+        Err(reason) => (Verdict { may: false, reason: reason.with_remedy(), ..Verdict::default() }, reason.may_pass()),
     };
     Ok((Choice { host: host.to_owned(), verdict, fault }, patience.is_over(&view, may_pass)))
 }

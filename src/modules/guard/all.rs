@@ -15,7 +15,7 @@ use crate::remote::{GateRule, Probe};
 use crate::transport::BoxFuture;
 
 use super::carriers::Carriers;
-use super::{After, AnyTask, Choice, Cluster, Condition, Guard, Guards, OnHost, Signs, Wish, fits_one};
+use super::{After, AnyTask, Choice, Cluster, Condition, Guard, Guards, OnHost, PermissionRequest, Signs, fits_one};
 
 /// For how long the permission of one guard holds while another one is asked.
 const FRESH: Duration = Duration::from_secs(3);
@@ -186,21 +186,21 @@ impl AllGuards {
         parts.filter(|(name, ..)| *name == guard).map(|(.., on)| on).collect()
     }
 
-    async fn next(&self, wish: &Wish<'_>) -> Result<Choice, Failure> {
-        let Some(first) = wish.waiting.first() else {
+    async fn next(&self, request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
+        let Some(first) = request.waiting.first() else {
             return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
         };
-        let Some((name, guard, _)) = self.by_guard(wish.fleet, first).into_iter().next() else {
+        let Some((name, guard, _)) = self.by_guard(request.fleet, first).into_iter().next() else {
             return Err(Failure::new(Fault::Bug, format!("{}: no guard knows the members on this host", first.host)));
         };
-        let known = self.of_guard(wish.fleet, wish.known, name);
-        let waiting = self.of_guard(wish.fleet, wish.waiting, name);
-        let mut choice = guard.next_to_stop(Wish { waiting: &waiting, known: &known, ..*wish }).await?;
+        let known = self.of_guard(request.fleet, request.known, name);
+        let waiting = self.of_guard(request.fleet, request.waiting, name);
+        let mut choice = guard.next_to_stop(PermissionRequest { waiting: &waiting, known: &known, ..*request }).await?;
         if !choice.verdict.may {
             choice.verdict.reason = format!("{name}: {}", choice.verdict.reason);
         }
-        let chosen = wish.waiting.iter().find(|on| on.host == choice.host);
-        let mut parts = chosen.map(|on| self.by_guard(wish.fleet, on)).unwrap_or_default();
+        let chosen = request.waiting.iter().find(|on| on.host == choice.host);
+        let mut parts = chosen.map(|on| self.by_guard(request.fleet, on)).unwrap_or_default();
         if !choice.verdict.may || parts.len() < 2 {
             return Ok(choice);
         }
@@ -208,8 +208,8 @@ impl AllGuards {
         for _ in 0..TRIES {
             let (mut took, mut reasons) = (Vec::new(), Vec::new());
             for (asked, (name, guard, on)) in parts.iter().enumerate() {
-                let known = self.of_guard(wish.fleet, wish.known, name);
-                let one = Wish { waiting: std::slice::from_ref(on), known: &known, ..*wish };
+                let known = self.of_guard(request.fleet, request.known, name);
+                let one = PermissionRequest { waiting: std::slice::from_ref(on), known: &known, ..*request };
                 let started = Instant::now();
                 let answer = guard.next_to_stop(one).await;
                 took.push(started.elapsed());
@@ -217,20 +217,28 @@ impl AllGuards {
                     // The guard that chose the member, and those before this one, may have prepared it for the stop.
                     let others = parts.iter().enumerate().filter(|(other, _)| *other != asked);
                     for (_, (name, guard, on)) in others {
-                        let known = self.of_guard(wish.fleet, wish.known, name);
-                        let _ =
-                            guard.call_off(Wish { waiting: std::slice::from_ref(on), known: &known, ..*wish }).await;
+                        let known = self.of_guard(request.fleet, request.known, name);
+                        let _ = guard
+                            .call_off(PermissionRequest {
+                                waiting: std::slice::from_ref(on),
+                                known: &known,
+                                ..*request
+                            })
+                            .await;
                     }
                 }
                 let answer = answer?;
                 if !answer.verdict.may {
                     let reason = format!("{name}: {}", answer.verdict.reason);
-                    return Ok(Choice { verdict: Verdict { may: false, reason }, ..answer });
+                    return Ok(Choice { verdict: Verdict { may: false, reason, ..Verdict::default() }, ..answer });
                 }
                 reasons.push(format!("{name}: {}", answer.verdict.reason));
             }
             if took.iter().skip(1).sum::<Duration>() < FRESH {
-                return Ok(Choice { verdict: Verdict { may: true, reason: reasons.join("; ") }, ..choice });
+                return Ok(Choice {
+                    verdict: Verdict { may: true, reason: reasons.join("; "), ..Verdict::default() },
+                    ..choice
+                });
             }
             // No permission grows old while the first guard is asked, so that is the place for the slowest.
             parts.swap(0, took.iter().enumerate().max_by_key(|(_, took)| **took).map_or(0, |(at, _)| at));
@@ -238,9 +246,9 @@ impl AllGuards {
         let names: Vec<&str> = parts.iter().map(|(name, ..)| *name).collect();
         let reason = format!("the guards {} take too long to agree", names.join(" and "));
         if let Some(on) = chosen {
-            let _ = self.call_off(Wish { waiting: std::slice::from_ref(on), ..*wish }).await;
+            let _ = self.call_off(PermissionRequest { waiting: std::slice::from_ref(on), ..*request }).await;
         }
-        Ok(Choice { verdict: Verdict { may: false, reason }, ..choice })
+        Ok(Choice { verdict: Verdict { may: false, reason, ..Verdict::default() }, ..choice })
     }
 }
 
@@ -254,42 +262,44 @@ impl AnyTask for AllGuards {
         all
     }
 
-    fn cluster<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>> {
+    fn cluster<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>> {
         Box::pin(async move {
-            let Some(first) = wish.waiting.first() else { return Ok(Vec::new()) };
+            let Some(first) = request.waiting.first() else { return Ok(Vec::new()) };
             let mut hosts: Vec<String> = Vec::new();
-            for (name, guard, on) in self.by_guard(wish.fleet, first) {
-                let known = self.of_guard(wish.fleet, wish.known, name);
-                let more = guard.cluster(Wish { waiting: std::slice::from_ref(&on), known: &known, ..wish }).await?;
+            for (name, guard, on) in self.by_guard(request.fleet, first) {
+                let known = self.of_guard(request.fleet, request.known, name);
+                let more = guard
+                    .cluster(PermissionRequest { waiting: std::slice::from_ref(&on), known: &known, ..request })
+                    .await?;
                 hosts.extend(more.into_iter().filter(|host| !hosts.contains(host)).collect::<Vec<_>>());
             }
             Ok(hosts)
         })
     }
 
-    fn next_to_stop<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
-        Box::pin(async move { self.next(&wish).await })
+    fn next_to_stop<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
+        Box::pin(async move { self.next(&request).await })
     }
 
-    fn call_off<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<(), Failure>> {
+    fn call_off<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(async move {
-            let Some(first) = wish.waiting.first() else { return Ok(()) };
+            let Some(first) = request.waiting.first() else { return Ok(()) };
             let mut end = Ok(());
-            for (name, guard, on) in self.by_guard(wish.fleet, first) {
-                let known = self.of_guard(wish.fleet, wish.known, name);
-                let one = Wish { waiting: std::slice::from_ref(&on), known: &known, ..wish };
+            for (name, guard, on) in self.by_guard(request.fleet, first) {
+                let known = self.of_guard(request.fleet, request.known, name);
+                let one = PermissionRequest { waiting: std::slice::from_ref(&on), known: &known, ..request };
                 end = end.and(guard.call_off(one).await);
             }
             end
         })
     }
 
-    fn back<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<After, Failure>> {
+    fn back<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<After, Failure>> {
         Box::pin(async move {
-            let Some(first) = wish.waiting.first() else { return Ok(After::Back) };
-            for (name, guard, on) in self.by_guard(wish.fleet, first) {
-                let known = self.of_guard(wish.fleet, wish.known, name);
-                let one = Wish { waiting: std::slice::from_ref(&on), known: &known, ..wish };
+            let Some(first) = request.waiting.first() else { return Ok(After::Back) };
+            for (name, guard, on) in self.by_guard(request.fleet, first) {
+                let known = self.of_guard(request.fleet, request.known, name);
+                let one = PermissionRequest { waiting: std::slice::from_ref(&on), known: &known, ..request };
                 if guard.back(one).await? == After::Stopped {
                     return Ok(After::Stopped);
                 }
@@ -298,14 +308,16 @@ impl AnyTask for AllGuards {
         })
     }
 
-    fn conditions<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Vec<Condition>> {
+    fn conditions<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Vec<Condition>> {
         Box::pin(async move {
             let mut found = Vec::new();
             for (name, guard) in self.any() {
-                let known = self.of_guard(wish.fleet, wish.known, name);
+                let known = self.of_guard(request.fleet, request.known, name);
                 if !known.is_empty() {
-                    let waiting = self.of_guard(wish.fleet, wish.waiting, name);
-                    found.extend(guard.conditions(Wish { waiting: &waiting, known: &known, ..wish }).await);
+                    let waiting = self.of_guard(request.fleet, request.waiting, name);
+                    found.extend(
+                        guard.conditions(PermissionRequest { waiting: &waiting, known: &known, ..request }).await,
+                    );
                 }
             }
             found
@@ -345,12 +357,12 @@ impl AnyTask for AllGuards {
         self.any().flat_map(|(_, guard)| guard.doubts(fleet)).collect()
     }
 
-    fn clusters<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Vec<Cluster>> {
+    fn clusters<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Vec<Cluster>> {
         Box::pin(async move {
             let mut found = Vec::new();
             for (name, guard) in self.any() {
-                let known = self.of_guard(wish.fleet, wish.known, name);
-                found.extend(guard.clusters(Wish { waiting: &[], known: &known, ..wish }).await);
+                let known = self.of_guard(request.fleet, request.known, name);
+                found.extend(guard.clusters(PermissionRequest { waiting: &[], known: &known, ..request }).await);
             }
             found
         })

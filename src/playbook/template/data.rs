@@ -124,11 +124,15 @@ pub(super) fn sorted(json: Json) -> Json {
     }
 }
 
+/// The former name of [`EngineValue`].
+#[deprecated(note = "renamed to `EngineValue`")]
+pub type Ready = EngineValue;
+
 /// A variable in the engine's own form, converted once and then reused.
 #[derive(Clone, Debug)]
-pub struct Ready(pub(super) Value);
+pub struct EngineValue(pub(super) Value);
 
-impl Ready {
+impl EngineValue {
     /// Converts data to the engine's form.
     #[must_use]
     pub fn of(json: &Json) -> Self {

@@ -40,6 +40,8 @@ use minijinja::Environment;
 use minijinja::value::{Value as Raw, ValueKind};
 use serde_json::{Map, Value};
 
+pub use self::data::EngineValue;
+#[expect(deprecated, reason = "the former name stays")]
 pub use self::data::Ready;
 use self::data::{is_omit, to_json};
 #[cfg(test)]
@@ -69,7 +71,7 @@ pub enum Variable {
     /// A registered value, a fact, or a result: data, never a template, whatever it looks like.
     Data(Value),
     /// Data that is already in the engine's form.
-    Ready(Ready),
+    Ready(EngineValue),
 }
 
 /// The variables that a template sees.

@@ -98,7 +98,7 @@ fn tasks_of_hosts_that_take_turns_are_shown_once() {
 
 #[test]
 fn downtimes_are_drawn_where_they_were() {
-    let may = Verdict { may: true, reason: String::new() };
+    let may = Verdict { may: true, reason: String::new(), ..Verdict::default() };
     let kinds = vec![
         started(&["n1"]),
         play(),

@@ -193,7 +193,10 @@ fn a_plan_shows_a_refusal_completely_and_no_duration() {
         History::default(),
         vec![
             started(true),
-            Kind::GuardAsked { host: "n1".to_owned(), verdict: Verdict { may: false, reason: "no leader".to_owned() } },
+            Kind::GuardAsked {
+                host: "n1".to_owned(),
+                verdict: Verdict { may: false, reason: "no leader".to_owned(), ..Verdict::default() },
+            },
             task("Check"),
             ended("n2", "Check", Status::Failed, false, Vec::new()),
             Kind::Halted { fault: Fault::Refused, reason: "the disk is full".to_owned(), next: "make room".to_owned() },
@@ -216,7 +219,7 @@ fn output_of_a_host_never_controls_the_terminal() {
         then: vec![evil.to_owned()],
         back: evil.to_owned(),
     };
-    let verdict = |may| Verdict { may, reason: evil.to_owned() };
+    let verdict = |may| Verdict { may, reason: evil.to_owned(), ..Verdict::default() };
     let text = planned(
         History::default(),
         vec![

@@ -17,7 +17,7 @@ fn rolled(host: &str, from: &str, down: u64) -> Kind {
 
 fn asked(left: usize, quorum: usize) -> Kind {
     let reason = format!("a follower; {}", crate::events::remaining(left, quorum));
-    Kind::GuardAsked { host: "n1".into(), verdict: Verdict { may: true, reason } }
+    Kind::GuardAsked { host: "n1".into(), verdict: Verdict { may: true, reason, ..Verdict::default() } }
 }
 
 fn over(code: u8) -> Kind {

@@ -201,6 +201,7 @@ impl Lines {
             | Kind::ClusterSeen { .. }
             | Kind::StopToCome(_)
             | Kind::MemberBack { .. }
+            | Kind::MemberPhase { .. }
             | Kind::Unknown => String::new(),
         }
     }

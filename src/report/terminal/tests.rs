@@ -309,7 +309,7 @@ fn a_log_gets_progress_at_most_every_30_seconds() {
 
 #[test]
 fn a_refusal_by_the_guard_includes_its_numbers() {
-    let verdict = Verdict { may: false, reason: "2 of 3 healthy, quorum is 2".to_owned() };
+    let verdict = Verdict { may: false, reason: "2 of 3 healthy, quorum is 2".to_owned(), ..Verdict::default() };
     let text = printed(vec![Kind::GuardAsked { host: "n1".to_owned(), verdict }]);
     assert_eq!(text, "guard: [n1] must not stop: 2 of 3 healthy, quorum is 2\n");
 }
@@ -373,7 +373,7 @@ fn carrying(text: &str, which: usize) -> Kind {
         17 => Kind::OptionRewritten { host: text(), what: text() },
         16 => Kind::MemberDefragmented { host: text(), member: text(), before: 2, after: 1, took: Duration::ZERO },
         8 => Kind::Halted { fault: Fault::Failed, reason: text(), next: text() },
-        9 => Kind::GuardAsked { host: text(), verdict: Verdict { may: true, reason: text() } },
+        9 => Kind::GuardAsked { host: text(), verdict: Verdict { may: true, reason: text(), ..Verdict::default() } },
         10 => Kind::TaskStarted { name: text(), module: text(), place: text(), handler: true, acts: true },
         11 => Kind::PlaySkipped { name: text(), reason: text() },
         12 => Kind::ActBegins { host: text(), act: text() },

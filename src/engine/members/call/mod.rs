@@ -18,7 +18,7 @@ use crate::remote::{Apart, Gate, Probe};
 use crate::transport::BoxFuture;
 
 use super::super::fleet::PlayFleet;
-use super::super::ready::Ready;
+use super::super::ready::PreparedTask;
 use super::super::scope::HostScope;
 use super::asker::Asker;
 use super::gates::PAUSE;
@@ -30,7 +30,7 @@ use clock::Clock;
 
 /// Access to the other hosts for a module, and the permissions that the module asks for.
 pub(in crate::engine) struct CallFleet<'c> {
-    ready: &'c Ready<'c>,
+    ready: &'c PreparedTask<'c>,
     scope: &'c HostScope<'c>,
     /// The host that the module works on.
     on: &'c str,
@@ -81,7 +81,7 @@ pub(in crate::engine) struct Limit {
 }
 
 impl<'c> CallFleet<'c> {
-    pub(in crate::engine) fn new(ready: &'c Ready<'c>, scope: &'c HostScope<'c>, on: &'c str) -> Self {
+    pub(in crate::engine) fn new(ready: &'c PreparedTask<'c>, scope: &'c HostScope<'c>, on: &'c str) -> Self {
         let (given, changed, over) = (Mutex::default(), Notify::new(), AtomicBool::new(false));
         let unasked = ready.engine.members.state().unasked.len();
         Self {

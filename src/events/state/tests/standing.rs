@@ -29,7 +29,7 @@ fn task(acts: bool) -> Kind {
 }
 
 fn turn(host: &str) -> Vec<Kind> {
-    let verdict = Verdict { may: true, reason: String::new() };
+    let verdict = Verdict { may: true, reason: String::new(), ..Verdict::default() };
     vec![Kind::GuardAsked { host: host.to_owned(), verdict }, Kind::BatchStarted { hosts: names(&[host]) }]
 }
 
@@ -184,7 +184,7 @@ fn a_host_is_done_once_a_single_command_ended_there() {
 
 #[test]
 fn a_refusal_by_the_guard_leaves_a_host_untouched() {
-    let verdict = Verdict { may: false, reason: String::new() };
+    let verdict = Verdict { may: false, reason: String::new(), ..Verdict::default() };
     let no = Kind::GuardAsked { host: "n2".to_owned(), verdict };
     let kinds = [vec![play()], rolled_in_turn("n1"), vec![no, halted(Fault::MemberDown), over(11, &["n2", "n3"])]];
     assert_eq!(came(&[&kinds.concat()]), "duu");

@@ -12,7 +12,7 @@ use crate::events::{Fault, Kind, Verdict};
 use crate::modules::guard::jobs::is_changing;
 use crate::modules::guard::shutdowns::warn;
 use crate::modules::guard::waits::unless_stopped;
-use crate::modules::guard::{After, AnyTask, Choice, Cluster, Condition, OnHost, Signs, Wish, last_words};
+use crate::modules::guard::{After, AnyTask, Choice, Cluster, Condition, OnHost, PermissionRequest, Signs, last_words};
 use crate::modules::{Failure, Fleet};
 use crate::remote::{GateRule, Probe, UnitState};
 use crate::transport::BoxFuture;
@@ -36,33 +36,33 @@ impl AnyTask for EtcdGuard {
         Signs { units: vec![named(fleet, host)], programs: PROGRAMS.map(str::to_owned).to_vec() }
     }
 
-    fn cluster<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>> {
+    fn cluster<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<Vec<String>, Failure>> {
         Box::pin(async move {
-            let Some(first) = wish.waiting.first() else { return Ok(Vec::new()) };
-            let around = Around::of(&wish, &first.host).await?;
+            let Some(first) = request.waiting.first() else { return Ok(Vec::new()) };
+            let around = Around::of(&request, &first.host).await?;
             let mut hosts: BTreeSet<String> = around.survey.facts.keys().cloned().collect();
-            let inventory = wish.fleet.inventory();
+            let inventory = request.fleet.inventory();
             for entry in around.entries.iter().filter(|entry| !around.seen.contains(&entry.id)) {
-                hosts.extend(inventory.iter().filter(|host| is_on(wish.fleet, host, entry)).cloned());
+                hosts.extend(inventory.iter().filter(|host| is_on(request.fleet, host, entry)).cloned());
             }
             Ok(hosts.into_iter().collect())
         })
     }
 
-    fn next_to_stop<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
-        Box::pin(async move { Box::pin(next(&wish)).await })
+    fn next_to_stop<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<Choice, Failure>> {
+        Box::pin(async move { Box::pin(next(&request)).await })
     }
 
     /// The guard does nothing to a member before it stops.
-    fn call_off<'a>(&'a self, _: Wish<'a>) -> BoxFuture<'a, Result<(), Failure>> {
+    fn call_off<'a>(&'a self, _: PermissionRequest<'a>) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(std::future::ready(Ok(())))
     }
 
-    fn back<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Result<After, Failure>> {
+    fn back<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<After, Failure>> {
         Box::pin(async move {
-            let Some(on) = wish.waiting.first() else { return Ok(After::Back) };
+            let Some(on) = request.waiting.first() else { return Ok(After::Back) };
             for unit in &on.units {
-                if back(&wish, &on.host, unit, None).await? == After::Stopped {
+                if back(&request, &on.host, unit, None).await? == After::Stopped {
                     return Ok(After::Stopped);
                 }
             }
@@ -82,12 +82,12 @@ impl AnyTask for EtcdGuard {
         Box::pin(shared_lock::release(fleet))
     }
 
-    fn conditions<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Vec<Condition>> {
-        Box::pin(async move { conditions(&wish).await })
+    fn conditions<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Vec<Condition>> {
+        Box::pin(async move { conditions(&request).await })
     }
 
-    fn clusters<'a>(&'a self, wish: Wish<'a>) -> BoxFuture<'a, Vec<Cluster>> {
-        Box::pin(async move { super::clusters::clusters(&wish).await })
+    fn clusters<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Vec<Cluster>> {
+        Box::pin(async move { super::clusters::clusters(&request).await })
     }
 }
 
@@ -105,20 +105,21 @@ pub(super) struct Around {
 pub(super) struct OfHosts<'w>(Vec<(&'w str, Result<Facts, Failure>)>, &'w dyn Fleet);
 
 impl<'w> OfHosts<'w> {
-    pub(super) async fn gather(wish: &Wish<'w>) -> Self {
-        let units = wish.known.iter().flat_map(|on| on.units.iter().map(move |unit| (on.host.as_str(), unit.as_str())));
+    pub(super) async fn gather(request: &PermissionRequest<'w>) -> Self {
+        let units =
+            request.known.iter().flat_map(|on| on.units.iter().map(move |unit| (on.host.as_str(), unit.as_str())));
         let each = units.map(|(host, unit)| async move {
-            let facts = async { Facts::of_unit(wish.fleet, &wish.fleet.probe(host).await?, unit).await };
+            let facts = async { Facts::of_unit(request.fleet, &request.fleet.probe(host).await?, unit).await };
             (host, facts.await)
         });
-        Self(join_all(each).await, wish.fleet)
+        Self(join_all(each).await, request.fleet)
     }
 }
 
 impl Around {
     /// Returns the cluster of the member on this host.
-    pub(super) async fn of(wish: &Wish<'_>, host: &str) -> Result<Self, Failure> {
-        Self::among(&OfHosts::gather(wish).await, host).await
+    pub(super) async fn of(request: &PermissionRequest<'_>, host: &str) -> Result<Self, Failure> {
+        Self::among(&OfHosts::gather(request).await, host).await
     }
 
     /// Returns the cluster of the member on this host, according to what the hosts have said already.
@@ -161,17 +162,17 @@ impl Around {
     }
 
     /// Takes the lock in the cluster if the inventory lacks some of its members. Returns the reason to refuse a stop if that is not possible.
-    async fn lock(&self, wish: &Wish<'_>) -> Result<Option<String>, Failure> {
-        let inventory = wish.fleet.inventory();
+    async fn lock(&self, request: &PermissionRequest<'_>) -> Result<Option<String>, Failure> {
+        let inventory = request.fleet.inventory();
         let is_known = |entry: &&MemberEntry| {
-            self.seen.contains(&entry.id) || inventory.iter().any(|host| is_on(wish.fleet, host, entry))
+            self.seen.contains(&entry.id) || inventory.iter().any(|host| is_on(request.fleet, host, entry))
         };
         let missing: Vec<String> = self.entries.iter().filter(|entry| !is_known(entry)).map(name_of).collect();
         if missing.is_empty() {
             return Ok(None);
         }
         let clients = self.survey.facts.values().flatten().map(|facts| facts.client.clone()).collect();
-        shared_lock::take(wish, (self.id, clients), &missing).await
+        shared_lock::take(request, (self.id, clients), &missing).await
     }
 
     pub(super) fn voters(&self) -> usize {
@@ -192,39 +193,39 @@ fn is_on(fleet: &dyn Fleet, host: &str, entry: &MemberEntry) -> bool {
     of_member.any(|name| !name.is_empty() && names.contains(&Some(name)))
 }
 
-async fn next(wish: &Wish<'_>) -> Result<Choice, Failure> {
-    let Some(first) = wish.waiting.first() else {
+async fn next(request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
+    let Some(first) = request.waiting.first() else {
         return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
     };
-    let past = accepted_alarm(wish.fleet.var(&first.host, "etcd_accept_alarm").as_ref())?;
+    let past = accepted_alarm(request.fleet.var(&first.host, "etcd_accept_alarm").as_ref())?;
     let (mut patience, mut said) = (Patience::new(), String::new());
     loop {
-        let around = match unless_stopped(wish.fleet, &said, Around::of(wish, &first.host)).await? {
+        let around = match unless_stopped(request.fleet, &said, Around::of(request, &first.host)).await? {
             Ok(around) => around,
-            Err(failure) => match to_mend(wish, vec![first.clone()], &said).await? {
+            Err(failure) => match to_mend(request, vec![first.clone()], &said).await? {
                 Some(choice) => return Ok(choice),
                 // The member may have started meanwhile.
-                None if !is_lost(&failure) => Around::of(wish, &first.host).await?,
+                None if !is_lost(&failure) => Around::of(request, &first.host).await?,
                 None => return Err(failure),
             },
         };
         let asked = Instant::now();
-        let unlocked = Box::pin(around.lock(wish)).await?;
+        let unlocked = Box::pin(around.lock(request)).await?;
         if unlocked.is_none() {
             patience.pause(asked.elapsed());
         }
-        let own = wish.known.iter().filter(|on| around.survey.facts.contains_key(&on.host));
-        at_work::wait_on(wish.fleet, own, wish.say).await?;
+        let own = request.known.iter().filter(|on| around.survey.facts.contains_key(&on.host));
+        at_work::wait_on(request.fleet, own, request.say).await?;
         let small = around.voters() < 3;
         let voters = around.voters();
         let survey = if past { around.survey.past_no_space() } else { around.survey };
-        let seen = unless_stopped(wish.fleet, &said, survey.reached()).await?;
+        let seen = unless_stopped(request.fleet, &said, survey.reached()).await?;
         if let Some(failure) = seen.lost.clone() {
             return Err(failure);
         }
-        let fault = seen.fault(wish.fleet, fault_of(&seen.view));
+        let fault = seen.fault(request.fleet, fault_of(&seen.view));
         let view = seen.view;
-        let waiting = wish.waiting.iter().map(|on| on.host.clone()).filter(|host| view.hosts.contains_key(host));
+        let waiting = request.waiting.iter().map(|on| on.host.clone()).filter(|host| view.hosts.contains_key(host));
         let waiting: Vec<String> = waiting.collect();
         let Some((host, rank)) = etcd::next(&view, &waiting) else {
             return Err(Failure::new(
@@ -234,21 +235,21 @@ async fn next(wish: &Wish<'_>) -> Result<Choice, Failure> {
         };
         let choice = |may: bool, reason: String| {
             if may {
-                may_stop_from_now(wish.fleet);
+                may_stop_from_now(request.fleet);
             }
-            Ok(Choice { host: host.to_owned(), verdict: Verdict { may, reason }, fault })
+            Ok(Choice { host: host.to_owned(), verdict: Verdict { may, reason, ..Verdict::default() }, fault })
         };
-        let reason = match survey.verdict(&view, host, small, waiting.len(), Some(wish.fleet)).await {
+        let reason = match survey.verdict(&view, host, small, waiting.len(), Some(request.fleet)).await {
             Ok(later) => {
                 if let Some(why) = unlocked {
                     return choice(false, why);
                 }
-                warn(wish.fleet, later, wish.say)?;
+                warn(request.fleet, later, request.say)?;
                 if small {
                     let text = format!(
                         "a cluster of {voters} has no quorum without one member: it is down while {host} restarts"
                     );
-                    (wish.say)(Kind::Warning { text })?;
+                    (request.say)(Kind::Warning { text })?;
                 }
                 return choice(true, leave(&view, host, rank));
             }
@@ -258,46 +259,46 @@ async fn next(wish: &Wish<'_>) -> Result<Choice, Failure> {
         if said != text {
             said.clone_from(&text);
             let (host, act) = (host.to_owned(), "guard".to_owned());
-            (wish.say)(Kind::Progress { host, act, text, done: None, total: None })?;
+            (request.say)(Kind::Progress { host, act, text, done: None, total: None })?;
         }
         let is_over = patience.is_over(&view, reason.may_pass());
         let is_out = |on: &&OnHost| {
             view.hosts.get(&on.host).is_some_and(|told| !told.as_ref().is_ok_and(|member| member.read.is_ok()))
         };
-        if let Some(choice) = to_mend(wish, wish.waiting.iter().filter(is_out).cloned().collect(), &said).await? {
+        if let Some(choice) = to_mend(request, request.waiting.iter().filter(is_out).cloned().collect(), &said).await? {
             return Ok(choice);
         }
         if is_over {
             return choice(false, reason.with_remedy());
         }
-        unless_stopped(wish.fleet, &said, tokio::time::sleep(PAUSE)).await?;
+        unless_stopped(request.fleet, &said, tokio::time::sleep(PAUSE)).await?;
     }
 }
 
 /// Decides about the first of these hosts whose members are broken, if there is one.
-async fn to_mend(wish: &Wish<'_>, hosts: Vec<OnHost>, said: &str) -> Result<Option<Choice>, Failure> {
-    let Some(broken) = unless_stopped(wish.fleet, said, Box::pin(Broken::first(wish.fleet, hosts))).await? else {
+async fn to_mend(request: &PermissionRequest<'_>, hosts: Vec<OnHost>, said: &str) -> Result<Option<Choice>, Failure> {
+    let Some(broken) = unless_stopped(request.fleet, said, Box::pin(Broken::first(request.fleet, hosts))).await? else {
         return Ok(None);
     };
-    let view = match Around::of(wish, &broken.host).await {
+    let view = match Around::of(request, &broken.host).await {
         Ok(around) => around.survey.look().await,
         Err(_) => ClusterView::default(),
     };
-    Ok(Some(mending::choice(wish.fleet, broken, &view)))
+    Ok(Some(mending::choice(request.fleet, broken, &view)))
 }
 
 /// Waits until a member is back. Without a `limit`, the size of its data decides how long that may take.
 pub(crate) async fn back(
-    wish: &Wish<'_>,
+    request: &PermissionRequest<'_>,
     host: &str,
     unit: &str,
     mut limit: Option<Duration>,
 ) -> Result<After, Failure> {
-    let (begun, mut starts, mending) = (Instant::now(), None, wish.fleet.kept().of::<Mending>());
+    let (begun, mut starts, mending) = (Instant::now(), None, request.fleet.kept().of::<Mending>());
     let (mut wait, mut why): (Option<(u32, CatchUp, Survey)>, String) = (None, "it does not answer".to_owned());
     loop {
         let asked = async {
-            let probe = wish.fleet.probe(host).await?.once();
+            let probe = request.fleet.probe(host).await?.once();
             let state = probe.unit(unit).await?;
             Ok::<_, Failure>((probe, state))
         };
@@ -315,11 +316,11 @@ pub(crate) async fn back(
         match (state.active_state(), state.main_pid()) {
             _ if is_changing(&probe, &state).await => {}
             ("inactive", None) => return Ok(After::Stopped),
-            ("failed", None) => return Err(gone(&probe, wish, host, unit, &now(&state)).await),
-            _ if loops => return Err(gone(&probe, wish, host, unit, "it keeps exiting").await),
+            ("failed", None) => return Err(gone(&probe, request, host, unit, &now(&state)).await),
+            _ if loops => return Err(gone(&probe, request, host, unit, "it keeps exiting").await),
             (_, Some(pid)) => {
                 if wait.as_ref().is_none_or(|(known, ..)| *known != pid) {
-                    wait = awaited(wish, host).await.map(|(wait, survey)| (pid, wait, survey));
+                    wait = awaited(request, host).await.map(|(wait, survey)| (pid, wait, survey));
                 }
                 if let Some((_, wait, survey)) = &mut wait {
                     let view = survey.look().await;
@@ -345,7 +346,7 @@ pub(crate) async fn back(
         }
         if begun.elapsed() > limit.unwrap_or(Times::LEAST) {
             let why = format!("not caught up after {} s: {why}", begun.elapsed().as_secs());
-            return Err(gone(&probe, wish, host, unit, &why).await);
+            return Err(gone(&probe, request, host, unit, &why).await);
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
@@ -356,20 +357,20 @@ fn now(state: &UnitState) -> String {
 }
 
 /// Returns the catch-up check for a member, once the member answers.
-async fn awaited(wish: &Wish<'_>, host: &str) -> Option<(CatchUp, Survey)> {
-    let survey = Around::of(wish, host).await.ok()?.survey;
+async fn awaited(request: &PermissionRequest<'_>, host: &str) -> Option<(CatchUp, Survey)> {
+    let survey = Around::of(request, host).await.ok()?.survey;
     let facts = survey.facts.get(host)?.as_ref().ok()?;
     let version = facts.client.version().await.ok()?.server;
     Some((CatchUp::new(host, &version, facts.flags.election_timeout()), survey))
 }
 
 /// The failure for a member that does not come back, with the last lines of its journal.
-async fn gone(probe: &Probe, wish: &Wish<'_>, host: &str, unit: &str, why: &str) -> Failure {
+async fn gone(probe: &Probe, request: &PermissionRequest<'_>, host: &str, unit: &str, why: &str) -> Failure {
     let last = last_words(probe, unit).await;
     // The number of other members that still serve shows whether the cluster has quorum.
     let mut sound = None;
-    let all = OfHosts::gather(wish).await;
-    for on in wish.known.iter().filter(|on| on.host != host) {
+    let all = OfHosts::gather(request).await;
+    for on in request.known.iter().filter(|on| on.host != host) {
         if let Ok(around) = Around::among(&all, &on.host).await {
             let view = around.survey.look().await;
             sound = Some((crate::modules::etcd::cluster::survey::serving(&view), around.voters().max(1)));
@@ -387,10 +388,10 @@ async fn gone(probe: &Probe, wish: &Wish<'_>, host: &str, unit: &str, why: &str)
     Failure::new(fault, text)
 }
 
-async fn conditions(wish: &Wish<'_>) -> Vec<Condition> {
+async fn conditions(request: &PermissionRequest<'_>) -> Vec<Condition> {
     let mut found: Vec<Condition> = Vec::new();
-    let mut left: Vec<&OnHost> = wish.known.iter().collect();
-    let all = OfHosts::gather(wish).await;
+    let mut left: Vec<&OnHost> = request.known.iter().collect();
+    let all = OfHosts::gather(request).await;
     while let Some(on) = left.first().copied() {
         left.remove(0);
         let Ok(around) = Around::among(&all, &on.host).await else { continue };
@@ -409,11 +410,11 @@ async fn conditions(wish: &Wish<'_>) -> Vec<Condition> {
             found.push(Condition { cluster, members, out });
         }
     }
-    if found.is_empty() && !wish.known.is_empty() {
+    if found.is_empty() && !request.known.is_empty() {
         // No member is left that could identify the cluster.
         let out = |on: &OnHost| (on.host.clone(), format!("{} is not running", on.units.join(", ")));
-        let (cluster, members) = ("unknown".to_owned(), wish.known.len());
-        found.push(Condition { cluster, members, out: wish.known.iter().map(out).collect() });
+        let (cluster, members) = ("unknown".to_owned(), request.known.len());
+        found.push(Condition { cluster, members, out: request.known.iter().map(out).collect() });
     }
     found
 }

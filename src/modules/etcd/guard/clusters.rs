@@ -4,16 +4,16 @@ use crate::etcd::Health;
 use crate::modules::Failure;
 use crate::modules::etcd::cluster::survey::{Look, is_lost};
 use crate::modules::etcd::host::facts::is_not_asked;
-use crate::modules::guard::{Cluster, Member, OnHost, Wish};
+use crate::modules::guard::{Cluster, Member, OnHost, PermissionRequest};
 
 use super::any_task::{Around, OfHosts};
 use super::leave;
 use crate::etcd::Rank;
 
 /// Returns the clusters with the state of each member.
-pub(super) async fn clusters(wish: &Wish<'_>) -> Vec<Cluster> {
-    let (mut found, mut left): (Vec<Cluster>, Vec<&OnHost>) = (Vec::new(), wish.known.iter().collect());
-    let all = OfHosts::gather(wish).await;
+pub(super) async fn clusters(request: &PermissionRequest<'_>) -> Vec<Cluster> {
+    let (mut found, mut left): (Vec<Cluster>, Vec<&OnHost>) = (Vec::new(), request.known.iter().collect());
+    let all = OfHosts::gather(request).await;
     let mut unknown = Vec::new();
     while let Some(on) = left.first().copied() {
         left.remove(0);
@@ -28,7 +28,7 @@ pub(super) async fn clusters(wish: &Wish<'_>) -> Vec<Cluster> {
         let name = format!("etcd {:x}", around.id);
         let mut members = Vec::new();
         for (host, told) in &view.hosts {
-            let stopped = if told.is_err() { if_stopped(wish, host).await } else { None };
+            let stopped = if told.is_err() { if_stopped(request, host).await } else { None };
             let health = match told {
                 Err(_) if stopped.is_some() => Err("etcd is not running".to_owned()),
                 Ok(member) if member.health != Health::Healthy => Err("it reports that it is unhealthy".to_owned()),
@@ -40,7 +40,8 @@ pub(super) async fn clusters(wish: &Wish<'_>) -> Vec<Cluster> {
                 Ok(_) => Ok(leave(&view, host, Rank::Follower)),
                 Err(why) => stopped.ok_or_else(|| why.with_remedy()),
             };
-            let unit = wish.known.iter().find(|on| on.host == *host).map(|on| on.units.join(", ")).unwrap_or_default();
+            let unit =
+                request.known.iter().find(|on| on.host == *host).map(|on| on.units.join(", ")).unwrap_or_default();
             let leads = told.as_ref().ok().map(|member| member.leader == Some(member.id));
             members.push(Member {
                 host: host.clone(),
@@ -59,16 +60,16 @@ pub(super) async fn clusters(wish: &Wish<'_>) -> Vec<Cluster> {
     }
     for (on, failure) in unknown {
         if !found.iter().flat_map(|cluster| &cluster.members).any(|member| member.host == on.host) {
-            found.push(alone(on, &failure, if_stopped(wish, &on.host).await));
+            found.push(alone(on, &failure, if_stopped(request, &on.host).await));
         }
     }
     found
 }
 
 /// Returns why the members on a host may be restarted whatever the others do, if none of them is running.
-async fn if_stopped(wish: &Wish<'_>, host: &str) -> Option<String> {
-    let probe = wish.fleet.probe(&wish.known.iter().find(|on| on.host == host)?.host).await.ok()?;
-    for unit in wish.known.iter().filter(|on| on.host == host).flat_map(|on| &on.units) {
+async fn if_stopped(request: &PermissionRequest<'_>, host: &str) -> Option<String> {
+    let probe = request.fleet.probe(&request.known.iter().find(|on| on.host == host)?.host).await.ok()?;
+    for unit in request.known.iter().filter(|on| on.host == host).flat_map(|on| &on.units) {
         probe.unit(unit).await.ok().filter(|state| !state.is_up() && state.active_state() != "active")?;
     }
     Some("it is not running, so a restart costs nothing".to_owned())

@@ -17,11 +17,15 @@ const CAN_MEND: [&str; 3] = ["etcd_restart", "etcd_facts", "etcd_health"];
 pub(super) fn choice(fleet: &dyn Fleet, broken: Broken, view: &ClusterView) -> Choice {
     let Broken { host, trouble, why } = broken;
     let verdict = match etcd::may_mend(view, &host) {
-        Err(reason) if trouble != Trouble::Stopped => Verdict { may: false, reason },
+        Err(reason) if trouble != Trouble::Stopped => Verdict { may: false, reason, ..Verdict::default() },
         _ => {
             may_stop_from_now(fleet);
             fleet.kept().of::<Mending>().0.lock().insert(host.clone());
-            Verdict { may: true, reason: format!("it goes first, since it is not serving: {why}") }
+            Verdict {
+                may: true,
+                reason: format!("it goes first, since it is not serving: {why}"),
+                ..Verdict::default()
+            }
         }
     };
     Choice { host, verdict, fault: Fault::MemberDown }

@@ -10,7 +10,7 @@ use crate::events::{Fault, Kind};
 use crate::modules::etcd::client::Client;
 use crate::modules::etcd::client::lock::KEY;
 use crate::modules::guard::waits::unless_stopped;
-use crate::modules::guard::{Wish, partial};
+use crate::modules::guard::{PermissionRequest, partial};
 use crate::modules::{Failure, Fleet};
 
 /// How long to wait for other runs, each of which may reboot a host.
@@ -34,11 +34,11 @@ impl Default for Held {
 
 /// Waits for the lock of a cluster, from which the inventory lacks the `missing` members. Returns the reason to refuse a stop if it cannot be written.
 pub(super) async fn take(
-    wish: &Wish<'_>,
+    request: &PermissionRequest<'_>,
     (cluster, clients): (u64, Vec<Client>),
     missing: &[String],
 ) -> Result<Option<String>, Failure> {
-    let held = wish.fleet.kept().of::<Held>();
+    let held = request.fleet.kept().of::<Held>();
     let (started, mut answered, mut said) = (Instant::now(), Instant::now(), false);
     let other = format!("another run is stopping a member, and holds the key {KEY}");
     for client in clients.iter().cycle() {
@@ -53,11 +53,11 @@ pub(super) async fn take(
                 answered = Instant::now();
                 if !std::mem::replace(&mut said, true) {
                     let (host, act) = (client.host().to_owned(), "guard".to_owned());
-                    (wish.say)(Kind::Progress { host, act, text: other.clone(), done: None, total: None })?;
+                    (request.say)(Kind::Progress { host, act, text: other.clone(), done: None, total: None })?;
                 }
             }
             Err(error) if !error.strange() && answered.elapsed() < ELECTION => {}
-            Err(_) if partial::is_accepted(wish.fleet, client.host()) => break,
+            Err(_) if partial::is_accepted(request.fleet, client.host()) => break,
             Err(error) => {
                 let error = error.to_string();
                 let error = error.lines().next().unwrap_or_default();
@@ -67,7 +67,7 @@ pub(super) async fn take(
             }
         }
         drop(all);
-        unless_stopped(wish.fleet, &other, tokio::time::sleep(PAUSE)).await?;
+        unless_stopped(request.fleet, &other, tokio::time::sleep(PAUSE)).await?;
     }
     Ok(None)
 }

@@ -18,7 +18,7 @@ use crate::modules::etcd::host::seen::Seen;
 use crate::modules::etcd::host::unit::unit_on;
 use crate::modules::etcd::member::outcome;
 use crate::modules::etcd::preflight::by_order;
-use crate::modules::guard::{After, OnHost, Wish};
+use crate::modules::guard::{After, OnHost, PermissionRequest};
 use crate::modules::{Call, Failure, Outcome, refused};
 use crate::remote::UnitAction;
 
@@ -145,8 +145,13 @@ async fn wait(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<(), Failur
         });
     }
     let limit = call.args.get("catch_up_timeout").and_then(Value::as_u64).map(Duration::from_secs);
-    match back(&Wish { fleet: call.fleet, waiting: &known, known: &known, say: call.say }, call.host, unit, limit)
-        .await?
+    match back(
+        &PermissionRequest { fleet: call.fleet, waiting: &known, known: &known, say: call.say },
+        call.host,
+        unit,
+        limit,
+    )
+    .await?
     {
         After::Back => Ok(()),
         After::Stopped => Err(Failure::new(

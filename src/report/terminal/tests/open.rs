@@ -15,7 +15,7 @@ fn shown(kinds: Vec<Kind>, goes_on: bool) -> String {
 }
 
 fn turn(host: &str) -> [Kind; 3] {
-    let verdict = Verdict { may: true, reason: String::new() };
+    let verdict = Verdict { may: true, reason: String::new(), ..Verdict::default() };
     [
         Kind::GuardAsked { host: host.to_owned(), verdict },
         task("etcd_member"),
