@@ -246,7 +246,7 @@ impl Ansible {
         self.apply_with(kind, name, value, args, kwargs, &|host| host.is_none().then(own))
     }
 
-    /// Does so with an informant, which is asked for variables if the plugin can use them.
+    /// Applies a filter or test to a value, or asks a lookup. The informant is asked for variables if the plugin can use them.
     ///
     /// # Errors
     /// What the plugin said.

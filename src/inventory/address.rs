@@ -89,7 +89,7 @@ fn after_last_colon(written: &str) -> Option<(&str, &str)> {
     (!inside && digits_only(digits)).then_some((host, digits))
 }
 
-fn digits_only(text: &str) -> bool {
+pub(super) fn digits_only(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit())
 }
 

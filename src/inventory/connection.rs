@@ -28,7 +28,7 @@ const FALLBACK: &str = "quorate_fallback";
 /// The maximum number of fallback routes to one host.
 ///
 /// Each route that does not answer costs a connect timeout, and four are more than anyone has.
-const MOST_WAYS: usize = 4;
+const MOST_ROUTES: usize = 4;
 
 /// The longest connect timeout that is accepted as intended: one hour.
 const LONGEST_TIMEOUT_S: u64 = 3600;
@@ -274,21 +274,21 @@ impl<'v> VariablesReader<'v> {
             let fault = self.fault(key, "must be a list of jump hosts, each written as for `ssh -J`");
             return Err(ConnectionFault { help: Some(help), ..fault });
         };
-        let mut ways: Vec<Vec<Jump>> = Vec::new();
+        let mut routes: Vec<Vec<Jump>> = Vec::new();
         for (number, item) in items.iter().enumerate() {
             let wrong = |message: String| ConnectionFault { item: Some(number), ..self.fault(key, message) };
             let text =
                 item.as_str().ok_or_else(|| wrong("each item must be text, written as for `ssh -J`".to_owned()))?;
-            let way = jump::from_way(text).map_err(wrong)?;
-            if ways.contains(&way) {
+            let route = jump::from_route(text).map_err(wrong)?;
+            if routes.contains(&route) {
                 return Err(wrong(format!("`{}` is listed twice", names::visible(text))));
             }
-            if number == MOST_WAYS {
-                return Err(wrong(format!("more than {MOST_WAYS} fallback routes")));
+            if number == MOST_ROUTES {
+                return Err(wrong(format!("more than {MOST_ROUTES} fallback routes")));
             }
-            ways.push(way);
+            routes.push(route);
         }
-        Ok(ways)
+        Ok(routes)
     }
 
     fn timeout(&self) -> Result<Option<Duration>, ConnectionFault> {

@@ -143,3 +143,19 @@ fn text_from(path: &Path, bytes: Vec<u8>, comments_may_be_odd: bool) -> Result<S
     }
     Ok(text)
 }
+
+/// Returns whether a source is a host list and not a path.
+pub(super) fn is_host_list(source: &Path) -> bool {
+    source.to_string_lossy().contains(',') && !source.exists()
+}
+
+/// Returns the paths in a folder, in the byte order of their names.
+pub(super) fn sorted(folder: &Path) -> Result<Vec<PathBuf>, InventoryError> {
+    let entries = std::fs::read_dir(folder).map_err(InventoryError::read(folder))?;
+    let mut paths = Vec::new();
+    for entry in entries {
+        paths.push(entry.map_err(InventoryError::read(folder))?.path());
+    }
+    paths.sort_by(|a, b| a.file_name().cmp(&b.file_name()));
+    Ok(paths)
+}

@@ -1,14 +1,18 @@
 //! The hosts and groups of an inventory while it is built, and their order, which is that of Ansible.
 
+pub(super) mod growth;
+pub(super) mod load;
+pub(super) mod pattern;
+mod precedence;
+
 use std::collections::{HashMap, HashSet, VecDeque};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
 use super::range::MOST_HOSTS;
-use super::vars_files::Surroundings;
-use super::{Node, NodeValue, Place, Problem, names};
+use super::{Node, NodeValue, Place, Problem, Vault, names};
 
 /// The variables of one host or group at one precedence level, in the order of the source.
 pub type Vars = IndexMap<String, Node>;
@@ -99,6 +103,17 @@ impl Group {
             depth: 0,
         }
     }
+}
+
+/// Where `group_vars` and `host_vars` are.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Surroundings {
+    /// The sources of the inventory.
+    pub(super) sources: Vec<PathBuf>,
+    /// The folder of the playbook.
+    pub(super) playbook: Option<PathBuf>,
+    /// The passwords for encrypted files.
+    pub(super) vault: Vault,
 }
 
 impl Inventory {
@@ -314,16 +329,16 @@ impl Inventory {
     /// Reports groups that contain each other, with the cycle from one of them back to itself.
     fn cycle(&self, waiting: &HashMap<String, usize>, nowhere: &Place) -> Problem {
         let stuck = |name: &str| waiting.get(name).is_some_and(|left| *left > 0);
-        let mut way: Vec<&str> = Vec::new();
+        let mut path: Vec<&str> = Vec::new();
         let mut at = self.groups.keys().find(|name| stuck(name)).map(String::as_str);
         // A stuck group always has a stuck parent, so the path upwards must meet itself.
-        while let Some(name) = at.filter(|name| !way.contains(name)) {
-            way.push(name);
+        while let Some(name) = at.filter(|name| !path.contains(name)) {
+            path.push(name);
             let parents = self.groups.get(name).map(|group| &group.parents);
             at = parents.and_then(|parents| parents.iter().find(|parent| stuck(parent))).map(String::as_str);
         }
-        let start = way.iter().position(|name| Some(*name) == at).unwrap_or_default();
-        let mut circle: Vec<&str> = way.split_off(start);
+        let start = path.iter().position(|name| Some(*name) == at).unwrap_or_default();
+        let mut circle: Vec<&str> = path.split_off(start);
         circle.reverse();
         let parent = circle.last().copied().unwrap_or_default();
         let child = circle.first().copied().unwrap_or_default();

@@ -48,7 +48,7 @@ pub(crate) fn at<T: Clone + 'static, L: Fn(&Path) -> T + 'static>(path: &Path, l
     weighed(path, look, |_| 0)
 }
 
-/// Does so for answers that may be large; `size` returns their bytes.
+/// Returns what `look` finds at a path, like [`at`], for answers that may be large; `size` returns their bytes.
 pub(crate) fn weighed<T: Clone + 'static, L: Fn(&Path) -> T + 'static>(
     path: &Path,
     look: L,

@@ -6,24 +6,12 @@ use std::collections::HashSet;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use super::file::{self, InventoryError};
-use super::hosts::{Inventory, Vars, Warning};
-use super::load::{is_host_list, sorted};
+use super::file::{self, InventoryError, is_host_list, sorted};
+use super::hosts::{Inventory, Surroundings, Vars, Warning};
 use super::{Entry, NodeValue, Problem, Vault, from_yaml, groups, names};
 
 /// The maximum depth of nested folders below one name; otherwise a link to a parent folder would never end.
 const FOLDER_DEPTH: usize = 16;
-
-/// Where `group_vars` and `host_vars` are.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Surroundings {
-    /// The sources of the inventory.
-    pub(super) sources: Vec<PathBuf>,
-    /// The folder of the playbook.
-    pub(super) playbook: Option<PathBuf>,
-    /// The passwords for encrypted files.
-    pub(super) vault: Vault,
-}
 
 /// Reads the variables of every host and group, except those that are in `known`.
 ///

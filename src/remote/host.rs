@@ -1,5 +1,8 @@
 //! A host with a session, and the user to act as on it.
 
+pub(super) mod job;
+mod resident;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

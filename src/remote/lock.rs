@@ -7,14 +7,14 @@
 
 use std::time::Duration;
 
-use super::{Change, Probe, RemoteError, RemotePath};
+use super::RemotePath;
 
 /// The folder of the locks (file-hierarchy(7): what is in /run is gone after a reboot).
 const HOME: &str = "/run/quorate/locks";
 /// The folder with the records of broken locks.
 const BROKEN: &str = "/var/lib/quorate/locks";
 /// The longest text of a lock: quorate writes a few lines; a longer text is not quorate's.
-const CAP: usize = 8 * 1024;
+pub(super) const CAP: usize = 8 * 1024;
 
 /// The holder of a lock, as the holder described itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -47,15 +47,15 @@ pub enum Renewed {
     Ours,
     /// There is no lock: the host has rebooted.
     None,
-    /// It was broken, or taken over.
+    /// The lock was broken, or taken over.
     Lost,
 }
 
 /// A lock, by its place on hosts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lock {
-    path: RemotePath,
-    broken: RemotePath,
+    pub(super) path: RemotePath,
+    pub(super) broken: RemotePath,
 }
 
 /// Permission to change a host for as long as one run holds the lock there.
@@ -69,7 +69,7 @@ pub struct Fence {
 
 /// `$1` is the lock, `$2` our run, `$3` a run that is known to be over, or nothing, `$4` the record of broken locks; the lock's text is on standard
 /// input. link(2) creates the lock together with its text or, if there is one already, not at all.
-const TAKE: &str = r#"
+pub(super) const TAKE: &str = r#"
 umask 022
 mkdir -p "${1%/*}" || exit 1
 new=$1.$2 claim=$1.over
@@ -99,21 +99,21 @@ exit 1
 "#;
 
 /// `$1` is the lock. Prints how long ago it was last renewed, and its text; prints nothing if there is no lock.
-const LOOK: &str = r#"
+pub(super) const LOOK: &str = r#"
 said=$(head -c 8192 "$1" 2>/dev/null) && written=$(stat -c %Y "$1" 2>/dev/null) || exit 0
 echo "held $(($(date +%s) - written))"
 printf '%s\n' "$said"
 "#;
 
 /// `$1` is the lock, `$2` the run, `$3` the record of broken locks.
-const RENEW: &str = r#"
+pub(super) const RENEW: &str = r#"
 [ "$(sed -n 's/^run=//p' "$1" 2>/dev/null | head -n 1)" = "$2" ] && { touch -c "$1" && echo ours; exit; }
 if [ -e "$1" ] || grep -q "^$2	" "$3" 2>/dev/null; then echo lost; else echo none; fi
 "#;
 
 /// `$1` is the lock, `$2` the run that must hold it. A lock that another run visibly holds is not touched. The lock is removed by a rename and then
 /// checked again: between a check and a removal, another run might take it.
-const LEAVE: &str = r#"
+pub(super) const LEAVE: &str = r#"
 whose() { sed -n 's/^run=//p' "$1" | head -n 1; }
 gone=$1.gone.$$
 if [ -r "$1" ] && [ "$(whose "$1")" != "$2" ]; then echo other; exit 0; fi
@@ -130,7 +130,7 @@ echo left
 "#;
 
 /// `$1` is the record of broken locks, `$2` the run, `$3` the reason. One entry per run is enough.
-const WRITE_DOWN: &str = r#"
+pub(super) const WRITE_DOWN: &str = r#"
 umask 022
 grep -q "^$2	" "$1" 2>/dev/null && exit 0
 mkdir -p "${1%/*}" && printf '%s\t%s\n' "$2" "$3" >>"$1" && sync "$1" "${1%/*}"
@@ -155,7 +155,7 @@ impl Holder {
         self.what.ends_with(TASK_BY_TASK)
     }
 
-    fn to_text(&self) -> String {
+    pub(super) fn to_text(&self) -> String {
         // One line each: a value must not start another line.
         let line = |name: &str, value: &str| format!("{name}={}\n", value.replace(['\n', '\r'], " "));
         [("run", &self.run), ("user", &self.user), ("from", &self.from), ("since", &self.since), ("what", &self.what)]
@@ -174,7 +174,7 @@ impl Holder {
 
 impl Held {
     /// Reads what LOOK and TAKE print about a lock that is held.
-    fn from_text(text: &str) -> Option<Self> {
+    pub(super) fn from_text(text: &str) -> Option<Self> {
         let (first, rest) = text.split_once('\n')?;
         let seconds = first.strip_prefix("held ")?.parse::<i64>().ok()?;
         // The number is negative if the clock was set back meanwhile.
@@ -219,93 +219,5 @@ impl Fence {
         format!(
             "(l=; while IFS= read -r l; do case $l in run=*) break ;; esac; l=; done; [ \"$l\" = run={run} ]) 2>/dev/null <{lock}"
         )
-    }
-}
-
-impl Probe {
-    /// The lock's present state; `None` if no run holds it.
-    ///
-    /// # Errors
-    /// When the host does not answer.
-    pub async fn lock(&self, lock: &Lock) -> Result<Option<Held>, RemoteError> {
-        let act = format!("look at {}", lock.path);
-        let ran = self.script(&act, LOOK, &[lock.path.as_str()], None).await?;
-        let text = String::from_utf8_lossy(&ran.stdout).into_owned();
-        match (ran.success(), text.is_empty()) {
-            (true, true) => Ok(None),
-            (true, false) => Held::from_text(&text).map(Some).ok_or_else(|| self.host.answer(&act, ran.words())),
-            (false, _) => Err(self.host.failed(&act, ran.words())),
-        }
-    }
-}
-
-impl Change {
-    /// Takes the lock, also from `over`, a run that is known to be over; `Some` names the run that holds it instead.
-    ///
-    /// # Errors
-    /// When the lock could not be taken for another reason, or the host does not answer.
-    pub async fn take(&self, lock: &Lock, holder: &Holder, over: Option<&str>) -> Result<Option<Held>, RemoteError> {
-        let act = format!("take the lock {}", lock.path);
-        let args = [lock.path.as_str(), holder.run.as_str(), over.unwrap_or_default(), lock.broken.as_str()];
-        let ran = self.script(&act, TAKE, &args, Some(holder.to_text().into_bytes())).await?;
-        let text = String::from_utf8_lossy(ran.stdout.get(..CAP).unwrap_or(&ran.stdout)).into_owned();
-        if ran.success() && text.trim() == "taken" {
-            return Ok(None);
-        }
-        if ran.rc == 2 {
-            return Err(self.probe.host.refused(&act, format!("it was taken away from this run: {}", text.trim())));
-        }
-        match Held::from_text(&text) {
-            Some(held) if ran.success() => Ok(Some(held)),
-            _ => Err(self.probe.host.failed(&act, ran.words())),
-        }
-    }
-
-    /// Renews the lock, which shows that its holder is still working.
-    ///
-    /// # Errors
-    /// When the host does not answer.
-    pub async fn renew(&self, lock: &Lock, run: &str) -> Result<Renewed, RemoteError> {
-        let act = format!("renew the lock {}", lock.path);
-        let ran = self.script(&act, RENEW, &[lock.path.as_str(), run, lock.broken.as_str()], None).await?;
-        match String::from_utf8_lossy(&ran.stdout).trim() {
-            "ours" => Ok(Renewed::Ours),
-            "none" => Ok(Renewed::None),
-            "lost" => Ok(Renewed::Lost),
-            _ => Err(self.probe.host.failed(&act, ran.words())),
-        }
-    }
-
-    /// Gives the lock back if that run holds it; returns whether it did.
-    ///
-    /// # Errors
-    /// When the lock could not be removed.
-    pub async fn leave(&self, lock: &Lock, run: &str) -> Result<bool, RemoteError> {
-        self.gone(lock, run).await
-    }
-
-    /// Takes the lock away from that run, whatever becomes of the run, and records the reason, so that the run does not take it again; returns
-    /// whether the run held it.
-    ///
-    /// # Errors
-    /// When the lock could not be removed, or the reason could not be recorded.
-    pub async fn break_lock(&self, lock: &Lock, run: &str, why: &str) -> Result<bool, RemoteError> {
-        let act = format!("record that the lock {} is broken", lock.path);
-        let why = why.replace(['\n', '\r'], " ");
-        let ran = self.script(&act, WRITE_DOWN, &[lock.broken.as_str(), run, &why], None).await?;
-        if !ran.success() {
-            return Err(self.probe.host.failed(&act, ran.words()));
-        }
-        self.gone(lock, run).await
-    }
-
-    async fn gone(&self, lock: &Lock, run: &str) -> Result<bool, RemoteError> {
-        let act = format!("give the lock {} back", lock.path);
-        let ran = self.script(&act, LEAVE, &[lock.path.as_str(), run], None).await?;
-        match (ran.success(), String::from_utf8_lossy(&ran.stdout).trim()) {
-            (true, "left") => Ok(true),
-            (true, "none" | "other") => Ok(false),
-            _ => Err(self.probe.host.failed(&act, ran.words())),
-        }
     }
 }

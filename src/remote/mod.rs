@@ -5,13 +5,9 @@ mod former;
 mod gate;
 mod heard;
 mod host;
-mod http;
-mod job;
 mod lock;
 mod path;
 mod probe;
-mod python;
-mod resident;
 mod shell;
 mod sink;
 mod sums;
@@ -19,18 +15,20 @@ mod sums;
 pub(crate) mod tests;
 mod transaction;
 
+pub(crate) use change::Gate;
 pub use change::{Attributes, Change, Permit, UnitAction};
 #[expect(deprecated, reason = "programs that were written for earlier releases use these names")]
 pub use former::{KeptWindow, Window, WindowEnd, WindowState};
+pub(crate) use gate::GateAnswer;
 pub use gate::{AtGate, GateOrder, GateRule};
-pub(crate) use gate::{Gate, GateAnswer};
 pub use heard::Heard;
+pub use host::job::{Ran, RunOptions};
 pub use host::{Become, RemoteError, RemoteHost};
-pub use http::{HttpError, HttpErrorKind, HttpRequest, HttpResponse, Scheme, Sink as HttpSink, Tls};
-pub use job::{Ran, RunOptions};
 pub use lock::{Fence, Held, Holder, Lock, Renewed};
 pub use path::RemotePath;
 pub(in crate::remote) use probe::check_unit_name;
+pub use probe::http::{HttpError, HttpErrorKind, HttpRequest, HttpResponse, Scheme, Sink as HttpSink, Tls};
+pub use probe::python::{Python, PythonModule};
 pub(crate) use probe::{Apart, Coming, Pending, PendingKind, Rights, Runtime};
 pub use probe::{
     Assignment, Content, ExecStart, Expanded, Leaves, Listing, Outlook, Patch, Piece, Probe, Process, Reading,
@@ -38,7 +36,6 @@ pub use probe::{
     assignments_of, environment_of, expanded, longer, other_commands, patched, pieces, renamed, split_variable,
     variables_in, whole_variable, with_variables, with_words,
 };
-pub use python::{Python, PythonModule};
 pub use sums::Sums;
 pub use transaction::{
     Judged, KeptState, KeptTransaction, LogLine, ReadAs, Receipt, Serve, Stands, Swap, TakeBack, Transaction,

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use tokio::io::AsyncWrite;
 
-use super::job::NOISE_CAP;
+use super::host::job::NOISE_CAP;
 
 /// A writer for what a command prints.
 pub(super) struct Sink {

@@ -319,8 +319,8 @@ pub struct Turn {
 }
 
 impl Kept {
-    /// Whether one more may be started; ends an idle one if there are too many.
-    fn has_room(&mut self) -> bool {
+    /// Ends an idle resident command if there are too many; returns whether one more may be started.
+    fn make_room(&mut self) -> bool {
         let there =
             self.places.values().filter(|place| matches!(place, Slot::Idle(_) | Slot::Taken | Slot::Away)).count();
         let waits = self.places.values_mut().find(|place| matches!(place, Slot::Idle(_)));
@@ -359,7 +359,7 @@ impl Residents {
     pub fn turn(self: &Arc<Self>, user: &str) -> Option<(Turn, Option<Resident>)> {
         let mut kept = self.kept();
         let may = match kept.places.get(user)? {
-            Slot::Free => kept.has_room(),
+            Slot::Free => kept.make_room(),
             Slot::Idle(_) => true,
             Slot::Taken | Slot::Away | Slot::Never => false,
         };
@@ -380,11 +380,17 @@ impl Residents {
     }
 
     /// Records that a command of the user has run in the usual way: the next one may start a resident command.
-    pub fn may_begin(&self, user: &str) {
+    pub fn allow_start(&self, user: &str) {
         let mut kept = self.kept();
         if !kept.closed {
             kept.places.entry(user.to_owned()).or_insert(Slot::Free);
         }
+    }
+
+    /// The former name of [`Residents::allow_start`].
+    #[deprecated(note = "renamed to `allow_start`")]
+    pub fn may_begin(&self, user: &str) {
+        self.allow_start(user);
     }
 
     /// Allows no more resident commands on this connection, and ends idle ones. A host that allows few sessions needs this one for other things.

@@ -48,6 +48,9 @@ impl Target {
     /// The place of local targets.
     pub const HERE: &str = "this machine";
 
+    /// The entry of [`Target::jump`] that means "no jump host", whatever ssh_config says. Its case does not matter.
+    pub const DIRECT: &str = "none";
+
     /// Returns the address, user and route of the target: two targets with the same place may share a session.
     #[must_use]
     pub fn place(&self) -> String {
@@ -275,13 +278,20 @@ pub trait Session: Send + Sync {
     }
 
     /// Returns the route of the session; `None` if there is only one.
+    fn route(&self) -> Option<&Route> {
+        #[expect(deprecated, reason = "a session that was written for an earlier release only implements `way`")]
+        self.way()
+    }
+
+    /// The former name of [`Session::route`].
+    #[deprecated(note = "renamed to `route`")]
     fn way(&self) -> Option<&Route> {
         None
     }
 
-    /// Waits until a request that was lost with its connection may be retried, after `asked` attempts since `first`; returns `false` if it may not.
+    /// Waits until a request that was lost with its connection may be retried, after this number of `attempts` since `first`; returns `false` if it may not.
     /// Only a session that holds more than one connection can tell.
-    fn again<'a>(&'a self, _lost: &'a ExecError, _asked: u32, _first: Instant) -> BoxFuture<'a, bool> {
+    fn again<'a>(&'a self, _lost: &'a ExecError, _attempts: u32, _first: Instant) -> BoxFuture<'a, bool> {
         Box::pin(async { false })
     }
 

@@ -36,7 +36,7 @@ async fn curt(words: &'static [u8]) -> (u16, Arc<AtomicUsize>) {
 
 /// Returns the jump host of the session, whether it is the first one, and if not, the reason.
 fn way(session: &Arc<dyn Session>) -> (String, bool, String) {
-    let way = session.way().unwrap();
+    let way = session.route().unwrap();
     (way.through.clone(), way.first, way.why.clone())
 }
 

@@ -22,7 +22,7 @@ async fn say(resident: &mut Resident, mark: &str, words: &str) -> Result<Output,
 fn turn(session: &Arc<dyn Session>) -> Turn {
     let residents = session.residents().unwrap();
     assert!(residents.turn("root").is_none(), "nothing has run yet");
-    residents.may_begin("root");
+    residents.allow_start("root");
     match residents.turn("root") {
         Some((turn, None)) => turn,
         _ => panic!("one may be begun"),
@@ -90,12 +90,12 @@ async fn each_user_has_one_resident_command_and_others_do_not_wait() {
     let turn = turn(&session);
     let residents = session.residents().unwrap();
     assert!(residents.turn("root").is_none());
-    residents.may_begin("root");
+    residents.allow_start("root");
     assert!(residents.turn("root").is_none());
     turn.give_back(Resident::begin(Arc::clone(&session), "stay".to_owned(), None));
     let Some((turn, Some(_))) = residents.turn("root") else { panic!("it waits") };
     turn.never_again();
-    residents.may_begin("root");
+    residents.allow_start("root");
     assert!(residents.turn("root").is_none());
 }
 
@@ -120,7 +120,7 @@ async fn a_new_user_replaces_an_idle_resident_command_only() {
     let (_host, session) = Home::new().session().await;
     let residents = session.residents().unwrap();
     let begin = |user: &str| {
-        residents.may_begin(user);
+        residents.allow_start(user);
         match residents.turn(user) {
             Some((_, Some(_))) => panic!("{user} has one"),
             turn => turn.map(|(turn, _)| turn),
@@ -151,6 +151,6 @@ async fn releases_its_session_if_the_host_allows_only_one() {
     let output = session.exec(command("both")).await.unwrap();
     assert_eq!(output.status, ExitStatus::Code(3));
     let residents = session.residents().unwrap();
-    residents.may_begin("root");
+    residents.allow_start("root");
     assert!(residents.turn("root").is_none(), "the host gives too few sessions for one");
 }

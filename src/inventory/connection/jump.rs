@@ -1,6 +1,8 @@
 //! Jump hosts and other SSH options from `ansible_ssh_common_args` and similar variables.
 
 use crate::inventory::{address, names};
+use crate::transport::Target;
+use crate::transport::ssh::JumpText;
 use crate::transport::ssh::options::{jump_and_unchecked, of_arguments};
 
 /// The maximum number of jump hosts in a row; two are common, and a longer chain is a loop or a mistake.
@@ -79,7 +81,7 @@ pub(crate) fn from_args(args: &str) -> Result<SshArguments, String> {
 }
 
 /// Reads one route in the list of `quorate_fallback_jumps`, written like the list of `ssh -J`.
-pub(super) fn from_way(written: &str) -> Result<Vec<Jump>, String> {
+pub(super) fn from_route(written: &str) -> Result<Vec<Jump>, String> {
     match list_from(written.trim())? {
         none if none.is_empty() => Err("`none` is not a route through a jump host".to_owned()),
         jumps => Ok(jumps),
@@ -87,7 +89,7 @@ pub(super) fn from_way(written: &str) -> Result<Vec<Jump>, String> {
 }
 
 fn list_from(list: &str) -> Result<Vec<Jump>, String> {
-    if list.eq_ignore_ascii_case("none") {
+    if list.eq_ignore_ascii_case(Target::DIRECT) {
         return Ok(Vec::new());
     }
     let jumps: Vec<Jump> = list.split(',').map(jump_from).collect::<Result<_, _>>()?;
@@ -103,16 +105,12 @@ fn list_from(list: &str) -> Result<Vec<Jump>, String> {
 }
 
 fn jump_from(written: &str) -> Result<Jump, String> {
-    let text = written.trim();
-    let text = text.strip_prefix("ssh://").unwrap_or(text);
-    let (user, rest) = match text.rsplit_once('@') {
-        Some((user, rest)) => (Some(user.to_owned()), rest),
-        None => (None, text),
-    };
+    let jump = JumpText::parse(written.trim());
     let shown = names::visible(written);
-    let (host, port) = match address::split_port(rest) {
-        Some((host, port)) => (host, port),
-        None => (rest.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(rest), None),
+    let (host, port) = match jump.host_and_port() {
+        Ok((host, port)) if port.is_none_or(address::digits_only) => (host, port),
+        // Anything else counts as a name, and fails only if the route is used.
+        _ => (jump.address, None),
     };
     let port = match port {
         None => None,
@@ -120,9 +118,34 @@ fn jump_from(written: &str) -> Result<Jump, String> {
             Some(address::port_from(digits).ok_or_else(|| format!("`{digits}` in `{shown}` is not a port"))?)
         }
     };
-    let fault = names::address_fault(host).or_else(|| user.as_deref().and_then(names::user_fault));
+    let fault = names::address_fault(host).or_else(|| jump.user.and_then(names::user_fault));
     match fault {
         Some(fault) => Err(format!("jump host `{shown}`: {fault}")),
-        None => Ok(Jump { user, host: host.to_owned(), port }),
+        None => Ok(Jump { user: jump.user.map(str::to_owned), host: host.to_owned(), port }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_jump_host_means_the_same_after_it_is_written_for_the_transport() {
+        for (written, expected) in [
+            (" b ", "b"),
+            ("ssh://ops@b:2222", "ops@b:2222"),
+            ("ops@realm@192.0.2.1:22", "ops@realm@192.0.2.1:22"),
+            ("[b]:22", "b:22"),
+            ("2001:db8::1", "[2001:db8::1]"),
+            ("[::1]:22", "[::1]:22"),
+            ("fe80::1%eth0", "[fe80::1%eth0]"),
+            ("%r@gate-%h", "%r@gate-%h"),
+            ("b:%p", "[b:%p]"),
+            ("b.example.org.:22", "b.example.org.:22"),
+        ] {
+            let jump = jump_from(written).unwrap();
+            assert_eq!(jump.to_string(), expected);
+            assert_eq!(jump_from(expected).unwrap(), jump);
+        }
     }
 }

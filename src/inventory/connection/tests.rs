@@ -160,11 +160,11 @@ fn local_hosts_need_no_address() {
 
 #[test]
 fn reads_each_fallback_route_as_a_list_of_jump_hosts() {
-    let ways = |list: Value| read(json!({FALLBACK_JUMPS: list})).map(|vars| vars.fallbacks);
-    let found = ways(json!(["b2", "ops@b3:2222, [fe80::1]:22"])).unwrap();
-    let written: Vec<Vec<String>> = found.iter().map(|way| way.iter().map(Jump::to_string).collect()).collect();
+    let routes = |list: Value| read(json!({FALLBACK_JUMPS: list})).map(|vars| vars.fallbacks);
+    let found = routes(json!(["b2", "ops@b3:2222, [fe80::1]:22"])).unwrap();
+    let written: Vec<Vec<String>> = found.iter().map(|route| route.iter().map(Jump::to_string).collect()).collect();
     assert_eq!(written, [vec!["b2"], vec!["ops@b3:2222", "[fe80::1]:22"]]);
-    assert_eq!(ways(json!(null)).unwrap(), Vec::<Vec<Jump>>::new());
+    assert_eq!(routes(json!(null)).unwrap(), Vec::<Vec<Jump>>::new());
     for (list, item, part) in [
         (json!("b2"), None, "must be a list"),
         (json!([7]), Some(0), "must be text"),
@@ -176,7 +176,7 @@ fn reads_each_fallback_route_as_a_list_of_jump_hosts() {
         (json!(["a,b,a"]), Some(0), "`a` twice"),
         (json!(["a", "b", "c", "d", "e"]), Some(4), "more than 4 fallback routes"),
     ] {
-        let fault = ways(list.clone()).unwrap_err();
+        let fault = routes(list.clone()).unwrap_err();
         assert_eq!((fault.key.as_str(), fault.item), (FALLBACK_JUMPS, item), "{list}: {fault}");
         assert!(fault.message.contains(part), "{list}: {fault}");
     }

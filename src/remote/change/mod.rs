@@ -1,15 +1,19 @@
 //! Changes to a host.
 
 mod files;
+mod gate;
+mod lock;
 mod shutdown;
+mod transaction;
 mod unit;
 mod upload;
 
 use secrecy::SecretString;
 
-use super::job::{Ran, RunOptions};
+use super::host::job::{Ran, RunOptions};
 use super::{Probe, RemoteError, RemoteHost};
 
+pub(crate) use gate::Gate;
 pub use unit::UnitAction;
 
 /// Permission to change hosts: created once by a real run, never by a check run.

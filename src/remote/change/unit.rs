@@ -2,7 +2,7 @@
 
 use super::Change;
 use crate::remote::RemoteError;
-use crate::remote::job::Job;
+use crate::remote::host::job::Job;
 use crate::remote::probe::check_unit_name;
 
 /// An order to systemd about a unit.

@@ -66,6 +66,14 @@ exec find "$dest" -maxdepth 0 -printf '%y %m %U %G %s %T@ %i %D %n\0%u\0%g\0\0%l
 "#
 );
 
+/// What the host is told about the bytes that it receives.
+struct Expected<'a> {
+    /// The SHA-256, in hex.
+    sum: &'a str,
+    /// The size of an upload; empty for bytes that are written from memory.
+    large: &'a str,
+}
+
 impl Change {
     /// Makes `path` a file with these bytes, atomically and durably; a link there is replaced, not followed.
     ///
@@ -88,8 +96,16 @@ impl Change {
     ) -> Result<Option<Stat>, RemoteError> {
         let sum = hex(&Sha256::digest(bytes));
         let stdin = Stdin::Bytes(bytes.to_vec());
-        let printed =
-            self.put(&format!("write {path}"), path, stdin, bytes.len() as u64, (&sum, ""), attributes).await?;
+        let printed = self
+            .put(
+                &format!("write {path}"),
+                path,
+                stdin,
+                bytes.len() as u64,
+                Expected { sum: &sum, large: "" },
+                attributes,
+            )
+            .await?;
         Ok(Stat::from_printed(&printed))
     }
 
@@ -107,8 +123,16 @@ impl Change {
         attributes: &Attributes,
     ) -> Result<(), RemoteError> {
         let (stdin, sum) = (Stdin::Stream(Box::new(source)), sha256.to_ascii_lowercase());
-        let printed =
-            self.put(&format!("upload {path}"), path, stdin, size, (&sum, &size.to_string()), attributes).await?;
+        let printed = self
+            .put(
+                &format!("upload {path}"),
+                path,
+                stdin,
+                size,
+                Expected { sum: &sum, large: &size.to_string() },
+                attributes,
+            )
+            .await?;
         if !printed.is_empty() {
             self.probe.host.sums.keep(&String::from_utf8_lossy(&printed), &sum);
         }
@@ -121,14 +145,14 @@ impl Change {
         path: &RemotePath,
         stdin: Stdin,
         size: u64,
-        (sum, large): (&str, &str),
+        expected: Expected<'_>,
         attributes: &Attributes,
     ) -> Result<Vec<u8>, RemoteError> {
         let Some(nonce) = shell::nonce() else {
             return Err(self.probe.host.refused(act, "no random numbers available"));
         };
         let name = format!(".quorate-{nonce}");
-        let args = [path.as_str(), sum, &octal(attributes), &ownership(attributes), &name, large];
+        let args = [path.as_str(), expected.sum, &octal(attributes), &ownership(attributes), &name, expected.large];
         self.probe.feed(act, UPLOAD, &args, stdin, carry_deadline(size)).await
     }
 }

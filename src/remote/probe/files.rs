@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::io::AsyncWrite;
 
 use super::{Probe, Streamed};
-use crate::remote::job::Job;
+use crate::remote::host::job::Job;
 use crate::remote::{Attributes, RemoteError, RemotePath};
 
 /// GNU find's own fields, numbers first; fields that can contain any byte are separated by NULs.

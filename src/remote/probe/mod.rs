@@ -1,17 +1,25 @@
 //! Questions to a host; none of them changes anything.
 
 mod coming;
+mod companions;
 mod consequences;
 mod drop_ins;
 mod environment;
 mod expansion;
 mod files;
+mod former;
+mod gate;
+pub(super) mod http;
+mod lock;
 mod outlook;
 mod process;
+pub(super) mod python;
 mod rights;
 mod sections;
 mod services;
+mod sums;
 mod texts;
+mod transaction;
 mod unit;
 mod unit_text;
 
@@ -38,7 +46,7 @@ pub use unit_text::{
     with_words,
 };
 
-use super::job::{Job, Ran, RunOptions};
+use super::host::job::{Job, Ran, RunOptions};
 use super::sink::Sink;
 use super::{Attributes, RemoteError, RemoteHost};
 use crate::transport::{ExecError, Stdin};

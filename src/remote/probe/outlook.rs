@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use super::Probe;
 use super::unit::{PROPERTIES, UnitState, check_unit_name};
 use crate::remote::RemoteError;
-use crate::remote::job::OUTPUT_CAP;
+use crate::remote::host::job::OUTPUT_CAP;
 
 /// `date` is GNU's or BusyBox's; a fraction of a second that it does not support is ignored when the answer is read. When a shutdown is scheduled,
 /// logind writes the file that is read here (systemd src/login/logind-dbus.c, `update_schedule_file`; seen with 252 in the lab 2026-11-28; `shutdown

@@ -1,7 +1,7 @@
 //! Answers in sections: one question reads many things, and nothing that a host prints can look like the beginning of a section.
 
 use super::Probe;
-use crate::remote::job::Job;
+use crate::remote::host::job::Job;
 use crate::remote::{RemoteError, RunOptions, shell};
 
 /// One section of an answer.

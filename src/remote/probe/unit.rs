@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Probe;
-use crate::remote::job::Job;
+use crate::remote::host::job::Job;
 use crate::remote::{GateOrder, RemoteError, RemoteHost, RemotePath, Transaction};
 
 /// The properties to ask for, with their names in systemd 219 (RHEL 7) to 257; systemd leaves out those that it does not know.

@@ -180,7 +180,7 @@ impl ServiceText {
         self.starts.first().map(|(_, places)| places.as_slice()).unwrap_or_default()
     }
 
-    /// That command as written there, with its quotes, variables and specifiers; `texts` are the texts that were read, in their order.
+    /// Returns the start command as the unit files have it, with its quotes, variables and specifiers; `texts` are the texts that were read, in their order.
     #[must_use]
     pub fn command_in<'t>(&self, texts: &[&'t str]) -> Option<&'t str> {
         let places = self.shell_places.as_deref().unwrap_or(self.command_places());

@@ -1,14 +1,13 @@
 //! The records of transactions on a host: what any run did there, for when the run's journal is not at hand.
 
 use super::receipt::TransactionEnd;
-use super::{Probe, RemoteError, Transaction};
 
 /// How many of the newest transactions are read: a run over all minors of etcd has some 17 for each host.
-const MOST: &str = "64";
+pub(in crate::remote) const MOST: &str = "64";
 
 /// `$1` is the folder of the transactions, `$2` how many to list. A folder's name starts with its run's ID, and IDs sort by time. The files at the
 /// targets are only compared for the transactions of the newest run: each comparison reads a whole binary.
-const LIST: &str = r#"
+pub(in crate::remote) const LIST: &str = r#"
 cd "$1" 2>/dev/null || exit 0
 names=$(ls -1 | sort | tail -n "$2")
 newest=$(printf '%s\n' "$names" | tail -n 1 | cut -d- -f1)
@@ -44,11 +43,11 @@ done
 pub enum KeptState {
     /// Its folder was created, and nothing was started.
     NotBegun,
-    /// It is running.
+    /// The transaction is running.
     Running,
-    /// It ended this way.
+    /// The transaction ended this way.
     Ended(TransactionEnd),
-    /// It started, is not running, and left no receipt.
+    /// The transaction started, is not running, and left no receipt.
     Vanished,
 }
 
@@ -118,7 +117,7 @@ impl KeptTransaction {
     }
 }
 
-fn read(text: &str) -> Result<Vec<KeptTransaction>, String> {
+pub(in crate::remote) fn read(text: &str) -> Result<Vec<KeptTransaction>, String> {
     let mut found: Vec<KeptTransaction> = Vec::new();
     for line in text.lines() {
         let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
@@ -129,21 +128,6 @@ fn read(text: &str) -> Result<Vec<KeptTransaction>, String> {
         }
     }
     Ok(found)
-}
-
-impl Probe {
-    /// The newest transactions of which the host has records, oldest first.
-    ///
-    /// # Errors
-    /// When the host does not answer.
-    pub async fn kept_transactions(&self) -> Result<Vec<KeptTransaction>, RemoteError> {
-        const ACT: &str = "read the receipts of transactions";
-        let ran = self.script(ACT, LIST, &[Transaction::HOME, MOST], None).await?;
-        if !ran.success() {
-            return Err(self.host.failed(ACT, ran.words()));
-        }
-        read(&String::from_utf8_lossy(&ran.stdout)).map_err(|what| self.host.answer(ACT, what))
-    }
 }
 
 #[cfg(test)]

@@ -2,9 +2,8 @@
 //!
 //! The script `transaction.sh` does the work as a transient systemd unit; this module starts it, follows it and reads its result.
 
-mod companions;
 mod judged;
-mod kept;
+pub(super) mod kept;
 mod log;
 mod receipt;
 
@@ -16,9 +15,9 @@ pub use log::LogLine;
 pub use receipt::{Receipt, TransactionEnd};
 
 use super::shell;
-use super::{Change, Fence, Probe, RemoteError, RemotePath, UnitState};
+use super::{Fence, RemotePath, UnitState};
 
-const SCRIPT: &str = concat!(include_str!("companions.sh"), "\n", include_str!("transaction.sh"));
+pub(super) const SCRIPT: &str = concat!(include_str!("companions.sh"), "\n", include_str!("transaction.sh"));
 
 /// One file to swap.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -108,11 +107,11 @@ pub struct Transaction {
 pub enum TransactionState {
     /// There is no such transaction, or its unit never ran.
     NotBegun,
-    /// It is running; the last line of its log.
+    /// The transaction is running; the last line of its log.
     Running(String),
-    /// It has ended.
+    /// The transaction has ended.
     Ended(Receipt),
-    /// It started and is gone without a result: the host was powered off or accepts no writes, or the transaction was killed.
+    /// The transaction started and is gone without a result: the host was powered off or accepts no writes, or the transaction was killed.
     Vanished {
         /// Whether it had reached the stop.
         stopped: bool,
@@ -120,7 +119,7 @@ pub enum TransactionState {
 }
 
 /// `$1` is the transaction's folder, `$2` its unit.
-const STATE: &str = r#"
+pub(super) const STATE: &str = r#"
 if [ -f "$1/result" ]; then echo ended; cat "$1/result"; exit 0; fi
 said=$(systemctl show -p ActiveState -p Description "$2") || exit 1
 # No word of systemd is none about the transaction: it may be at work.
@@ -137,7 +136,7 @@ if grep -q ' stopping ' "$1/log" 2>/dev/null; then echo vanished; else echo idle
 
 /// `$1` is the transaction's unit. Prints how many seconds the transaction that is running in it may take by itself, there and back, according to its
 /// plan; prints nothing if there is no plan. A plan from an older quorate has one time for both programs.
-const LONGEST: &str = r#"
+pub(super) const LONGEST: &str = r#"
 said=$(systemctl show -p Description "$1") || exit 1
 case $said in *"("/*")") dir=${said##*"("} dir=${dir%")"} ;; *) exit 0 ;; esac
 [ -f "$dir/plan" ] || exit 0
@@ -146,7 +145,7 @@ case $said in *"("/*")") dir=${said##*"("} dir=${dir%")"} ;; *) exit 0 ;; esac
 
 /// `$1` is the folder; then come a name and a text for each file in it. All files are written at once, since each further question during a member's
 /// turn makes a rolling play longer. The folder must not exist: it might belong to another transaction.
-const LAY_OUT: &str = r#"
+pub(super) const LAY_OUT: &str = r#"
 umask 077; set -u
 dir=$1 home=${1%/*}; shift
 mkdir -p -- "$home" && mkdir -- "$dir" || exit 1
@@ -157,7 +156,7 @@ sync -- "$dir"/* "$dir" "$home"
 /// `$1` is the transaction's unit, `$2` its folder. An old systemd has no `--collect`; there, a failed unit stays until `reset-failed`. A transient
 /// service accepts nearly all properties of a service only from version 237 on (systemd v237 NEWS): before that, nothing runs after a shell that was
 /// killed. Tried with 252.
-const BEGIN: &str = r#"
+pub(super) const BEGIN: &str = r#"
 systemctl reset-failed "$1" 2>/dev/null
 unit=$1 dir=$2; shift 2
 if systemd-run --help | grep -q -- --collect; then set -- --collect; fi
@@ -198,7 +197,7 @@ impl Transaction {
         self.stop * 2 + self.start + self.back + self.soak + self.leave.unwrap_or_default()
     }
 
-    fn plan(&self, fence: Option<&Fence>) -> String {
+    pub(super) fn plan(&self, fence: Option<&Fence>) -> String {
         let (take_back, _) = self.asked();
         let (dir, hex) = self.identity.as_ref().map_or(("", ""), |(dir, hex)| (dir.as_str(), hex.as_str()));
         let seconds = |duration: Duration| duration.as_secs().max(1).to_string();
@@ -231,7 +230,7 @@ impl Transaction {
         ])
     }
 
-    fn asked(&self) -> (&'static str, String) {
+    pub(super) fn asked(&self) -> (&'static str, String) {
         match &self.take_back {
             TakeBack::Open => ("open", String::new()),
             TakeBack::Closed => ("closed", String::new()),
@@ -245,7 +244,7 @@ impl Transaction {
         }
     }
 
-    fn files(&self) -> String {
+    pub(super) fn files(&self) -> String {
         let line = |s: &Swap| {
             let link = s.link.as_ref().map_or_else(String::new, |text| format!("\t{text}"));
             format!("{}\t{}\t{}\t{}\t{}{link}\n", s.target, s.staged, s.kept, s.want, s.before)
@@ -253,136 +252,8 @@ impl Transaction {
         self.swaps.iter().map(line).collect()
     }
 
-    fn judged(&self) -> String {
+    pub(super) fn judged(&self) -> String {
         self.judged.iter().map(Judged::line).collect()
-    }
-}
-
-impl Probe {
-    /// The state of the transaction with that name.
-    ///
-    /// # Errors
-    /// When the host does not answer.
-    pub async fn transaction(&self, name: &str, unit: &str) -> Result<TransactionState, RemoteError> {
-        let act = format!("look at transaction {name}");
-        let Some(folder) = Transaction::folder(name) else { return Ok(TransactionState::NotBegun) };
-        let ran = self.script(&act, STATE, &[folder.as_str(), &Transaction::runs_as(unit)], None).await?;
-        if !ran.success() {
-            return Err(self.host.failed(&act, ran.words()));
-        }
-        let text = String::from_utf8_lossy(&ran.stdout).into_owned();
-        let (word, rest) = text.split_once('\n').unwrap_or((&text, ""));
-        match word {
-            "none" => Ok(TransactionState::NotBegun),
-            "running" => Ok(TransactionState::Running(rest.trim().to_owned())),
-            "vanished" => Ok(TransactionState::Vanished { stopped: true }),
-            "idle" => Ok(TransactionState::Vanished { stopped: false }),
-            "ended" => {
-                let receipt = Receipt::from_text(rest).map_err(|what| self.host.answer(&act, what))?;
-                Ok(TransactionState::Ended(receipt))
-            }
-            _ => Err(self.host.answer(&act, ran.words())),
-        }
-    }
-
-    /// Whether any run's transaction of that unit is running on the host.
-    ///
-    /// # Errors
-    /// When the host does not answer.
-    pub async fn transaction_at_work(&self, unit: &str) -> Result<bool, RemoteError> {
-        let state = self.unit(&Transaction::runs_as(unit)).await?;
-        Ok(matches!(state.active_state(), "active" | "activating" | "deactivating"))
-    }
-
-    /// How long the running transaction of that unit may take, according to its own plan; `None` if there is no plan.
-    ///
-    /// # Errors
-    /// When the host does not answer.
-    pub async fn transaction_takes(&self, unit: &str) -> Result<Option<Duration>, RemoteError> {
-        const ACT: &str = "look at the plan of the transaction";
-        let ran = self.script(ACT, LONGEST, &[&Transaction::runs_as(unit)], None).await?;
-        if !ran.success() {
-            return Err(self.host.failed(ACT, ran.words()));
-        }
-        Ok(String::from_utf8_lossy(&ran.stdout).trim().parse().ok().map(Duration::from_secs))
-    }
-
-    /// The last lines that the unit printed before the transaction ended, as the host reports them.
-    ///
-    /// # Errors
-    /// When there are none.
-    pub async fn transaction_journal(&self, name: &str) -> Result<String, RemoteError> {
-        // 20 lines of a log are far smaller than this, even when each is a JSON line of etcd.
-        const CAP: usize = 64 * 1024;
-        let Some(folder) = Transaction::folder(name) else { return Ok(String::new()) };
-        let bytes = self.read(&folder.join("journal"), CAP).await?;
-        Ok(String::from_utf8_lossy(&bytes).into_owned())
-    }
-}
-
-impl Change {
-    /// Creates the transaction's folder on the host, where none with that name may exist. This starts nothing.
-    ///
-    /// # Errors
-    /// When the folder could not be created.
-    pub async fn lay_out(&self, transaction: &Transaction) -> Result<(), RemoteError> {
-        let (act, folder) = self.folder_of(transaction)?;
-        let odd = |path: &RemotePath| path.as_str().contains(['\t', '\n']);
-        let swapped = transaction.swaps.iter().flat_map(|swap| [&swap.target, &swap.staged, &swap.kept]);
-        if let Some(path) = swapped.chain(transaction.judged.iter().map(|file| &file.path)).find(|path| odd(path)) {
-            return Err(self.probe().host.refused(&act, format!("{path:?} contains a tab or a newline")));
-        }
-        let (plan, (_, peers)) = (transaction.plan(self.probe.host.fence.as_ref()), transaction.asked());
-        let (files, judged) = (transaction.files(), transaction.judged());
-        let sums = self.probe.host.sums.lines();
-        let parts = [("plan", &*plan), ("files", &files), ("judged", &judged), ("peers", &peers), ("sums", &sums)];
-        let parts = parts.into_iter().chain([("transaction.sh", SCRIPT)]);
-        let args = std::iter::once(folder.as_str()).chain(parts.flat_map(|(name, text)| [name, text]));
-        let ran = self.script(&act, LAY_OUT, &args.collect::<Vec<_>>(), None).await?;
-        if ran.success() { Ok(()) } else { Err(self.probe().host.failed(&act, ran.words())) }
-    }
-
-    /// Starts the transaction whose folder is in place; when this returns, the host does the rest alone.
-    ///
-    /// # Errors
-    /// When the transaction did not start. If no answer arrived, it may have started: [`Probe::transaction`] finds out.
-    pub async fn order(&self, transaction: &Transaction) -> Result<(), RemoteError> {
-        let (act, folder) = self.folder_of(transaction)?;
-        let ran = self.script(&act, BEGIN, &[&Transaction::runs_as(&transaction.unit), folder.as_str()], None).await?;
-        if ran.success() { Ok(()) } else { Err(self.probe().host.failed(&act, ran.words())) }
-    }
-
-    fn folder_of(&self, transaction: &Transaction) -> Result<(String, RemotePath), RemoteError> {
-        let act = format!("start transaction {}", transaction.name);
-        match Transaction::folder(&transaction.name) {
-            Some(folder) => Ok((act, folder)),
-            None => Err(self.probe().host.refused(&act, "not a valid name for a transaction")),
-        }
-    }
-
-    /// Tells the transaction that is ready whether it has permission to stop.
-    ///
-    /// # Errors
-    /// When the answer could not be delivered; without one, the transaction stops nothing and ends.
-    pub async fn answer(&self, name: &str, may: bool) -> Result<(), RemoteError> {
-        self.tell_transaction(name, if may { "permission" } else { "no-permission" }).await
-    }
-
-    /// Tells the transaction that the program has been seen to serve, so it need not wait any longer.
-    ///
-    /// # Errors
-    /// When the message could not be delivered; the transaction then ends by itself.
-    pub async fn confirm(&self, name: &str) -> Result<(), RemoteError> {
-        self.tell_transaction(name, "confirmed").await
-    }
-
-    /// Sends a word to a transaction, by a file of that name in its folder.
-    async fn tell_transaction(&self, name: &str, word: &str) -> Result<(), RemoteError> {
-        let Some(folder) = Transaction::folder(name) else { return Ok(()) };
-        let act = format!("tell transaction {name}: {word}");
-        // The file's existence is the message; after a power cut, no transaction is left to read it.
-        let ran = self.script(&act, r#"umask 077; : >"$1""#, &[folder.join(word).as_str()], None).await?;
-        if ran.success() { Ok(()) } else { Err(self.probe().host.failed(&act, ran.words())) }
     }
 }
 

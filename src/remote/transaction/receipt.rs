@@ -71,13 +71,13 @@ pub struct Receipt {
 /// The reason in a receipt when permission to stop did not arrive in time.
 const NO_PERMISSION: &str = "no-permission";
 /// What the detail of such a receipt started with up to f2b09a0, when there was no reason.
-const NO_LEAVE: &str = "no leave to stop ";
+const FORMER_NO_PERMISSION: &str = "no leave to stop ";
 
 impl Receipt {
     /// Whether the transaction stopped nothing because permission did not arrive in time.
     #[must_use]
     pub fn had_no_permission(&self) -> bool {
-        self.end == TransactionEnd::Refused && (self.no_permission || self.detail.starts_with(NO_LEAVE))
+        self.end == TransactionEnd::Refused && (self.no_permission || self.detail.starts_with(FORMER_NO_PERMISSION))
     }
 
     /// Returns the same as `had_no_permission`.
@@ -91,7 +91,7 @@ impl Receipt {
     ///
     /// # Errors
     /// Names what is missing or unknown.
-    pub(super) fn from_text(text: &str) -> Result<Self, String> {
+    pub(in crate::remote) fn from_text(text: &str) -> Result<Self, String> {
         let fields: BTreeMap<&str, &str> = text.lines().filter_map(|line| line.split_once('=')).collect();
         let field = |name: &str| fields.get(name).copied().ok_or_else(|| format!("the receipt has no `{name}`"));
         let end = TransactionEnd::from_word(field("outcome")?)?;

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 /// The time limit for looking up a name that was resolved before. glibc gives a name server 5 s and asks twice (resolv.conf(5)), but a connection
 /// that is restored during a rolling play has 15 s or less in total.
-const ANEW: Duration = Duration::from_secs(2);
+const REPEATED_LOOKUP: Duration = Duration::from_secs(2);
 
 /// The addresses of names, as first resolved in this run. Only hosts that this machine connects to itself are included, since a name behind a jump
 /// host is looked up there. A name server that fails or changes its answer during a run therefore can't cut off a host that was reached before.
@@ -41,7 +41,7 @@ impl Addresses {
             }
             return Ok(found);
         };
-        if let Ok(Ok(now)) = timeout(ANEW, asked).await {
+        if let Ok(Ok(now)) = timeout(REPEATED_LOOKUP, asked).await {
             let others: Vec<_> = now.into_iter().filter(|address| !all.contains(address)).collect();
             all.extend(others);
         }

@@ -6,24 +6,20 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use secrecy::SecretString;
 use tokio::sync::Mutex as AsyncMutex;
 
 use super::addresses::Addresses;
 use super::config::Files;
-use super::detour::{Detours, Failed, of_the_network};
 use super::dial::dial;
-use super::key_file::KeyRing;
+use super::key_file::{Ask, KeyRing};
 use super::known_hosts::KnownFiles;
 use super::link::{Link, SshSession};
 use super::refusals::Refusals;
-use super::route::{Around, Hop, ways};
+use super::route::{Around, Hop, routes};
+use super::route_choice::{Failed, RouteChoices, of_the_network};
 use super::watcher::NO_ANSWER;
 use crate::transport::local::LocalSession;
 use crate::transport::session::{BoxFuture, ConnectError, Connector, Session, Target};
-
-/// Asks the operator for a passphrase; returns nothing if there is no one to ask.
-pub type Ask = Arc<dyn Fn(&str) -> Option<SecretString> + Send + Sync>;
 
 /// The settings for SSH connections.
 #[derive(Clone)]
@@ -71,7 +67,7 @@ pub struct SshConnector {
     known_hosts: KnownFiles,
     jumps: Mutex<HashMap<String, Arc<Shared>>>,
     /// Which routes are down, for targets with several.
-    detours: Detours,
+    choices: RouteChoices,
     refusals: Mutex<Refusals>,
     /// The endpoint for each `HostKeyAlias`, and the hosts that showed each host key.
     aliases: Mutex<HashMap<String, String>>,
@@ -108,7 +104,7 @@ impl SshConnector {
             addresses: Addresses::default(),
             known_hosts: KnownFiles::default(),
             jumps: Mutex::default(),
-            detours: Detours::default(),
+            choices: RouteChoices::default(),
             refusals: Mutex::default(),
             aliases: Mutex::default(),
             host_keys: Mutex::default(),
@@ -122,7 +118,7 @@ impl SshConnector {
     /// # Errors
     /// [`ConnectError::Config`] if something is wrong.
     pub fn check(&self, target: &Target) -> Result<(), ConnectError> {
-        if target.local { Ok(()) } else { self.ways(target).map(drop) }
+        if target.local { Ok(()) } else { self.routes(target).map(drop) }
     }
 
     /// Returns the ignored directives of ssh_config, and hosts that show the same host key, one per line.
@@ -139,7 +135,7 @@ impl SshConnector {
         all
     }
 
-    fn ways(&self, target: &Target) -> Result<Vec<Vec<Hop>>, ConnectError> {
+    fn routes(&self, target: &Target) -> Result<Vec<Vec<Hop>>, ConnectError> {
         let fault = |detail: &str| ConnectError::Config { host: target.name.clone(), detail: detail.to_owned() };
         let read = || Files::read(self.options.config_file.as_deref(), &self.home);
         let files = self.files.get_or_init(read).as_ref().map_err(|e| fault(e))?;
@@ -151,9 +147,9 @@ impl SshConnector {
             known_hosts: &self.options.known_hosts,
             alive: (self.options.keepalive, self.options.keepalive_count),
         };
-        let (ways, warnings) = ways(&around, target)?;
+        let (routes, warnings) = routes(&around, target)?;
         held(&self.warnings).extend(warnings);
-        for hop in ways.iter().flatten() {
+        for hop in routes.iter().flatten() {
             let Some(alias) = &hop.alias else { continue };
             let endpoint = format!("{}:{}", hop.host, hop.port);
             let first = held(&self.aliases).entry(alias.clone()).or_insert_with(|| endpoint.clone()).clone();
@@ -163,33 +159,33 @@ impl SshConnector {
                 )));
             }
         }
-        Ok(ways)
+        Ok(routes)
     }
 
     async fn open(&self, target: &Target) -> Result<Arc<dyn Session>, ConnectError> {
         if target.local {
             return Ok(Arc::new(LocalSession::new(&target.name)));
         }
-        let ways = self.ways(target)?;
-        let several = ways.len() > 1;
-        let mut attempt = self.detours.attempt(&ways);
+        let routes = self.routes(target)?;
+        let several = routes.len() > 1;
+        let mut attempt = self.choices.attempt(&routes);
         let mut left: VecDeque<(usize, &[Hop])> = attempt.order().collect();
         while let Some((number, hops)) = left.pop_front() {
             let error = match self.along(target, hops, several).await {
                 Ok(link) => {
-                    let way = several.then(|| attempt.went(number));
-                    return Ok(Arc::new(SshSession::new(Arc::new(link), way)));
+                    let route = several.then(|| attempt.note_success(number));
+                    return Ok(Arc::new(SshSession::new(Arc::new(link), route)));
                 }
                 Err(Failed::Target(error)) => return Err(error),
                 Err(Failed::Jump(error)) if !several => return Err(error),
                 Err(Failed::Jump(error)) => error,
                 Err(Failed::Silent(error)) => {
-                    attempt.is_silent(number, &error);
+                    attempt.mark_silent(number, &error);
                     left.push_back((number, hops));
                     continue;
                 }
             };
-            if let Some(error) = attempt.at_a_jump(&target.name, number, error) {
+            if let Some(error) = attempt.note_jump_failure(&target.name, number, error) {
                 return Err(error);
             }
         }
@@ -203,15 +199,15 @@ impl SshConnector {
             return Err(Failed::Target(ConnectError::Config { host, detail }));
         };
         let mut via: Option<Arc<Link>> = None;
-        let mut way = String::new();
+        let mut route = String::new();
         for jump in jumps {
-            way = format!("{way}{}>", jump.endpoint());
-            if others && let Some(silent) = self.let_go_if_silent(&way).await {
+            route = format!("{route}{}>", jump.endpoint());
+            if others && let Some(silent) = self.drop_if_silent(&route).await {
                 return Err(Failed::Silent(silent));
             }
-            via = Some(self.jump(jump, via.as_ref(), &way).await.map_err(Failed::Jump)?);
+            via = Some(self.jump(jump, via.as_ref(), &route).await.map_err(Failed::Jump)?);
         }
-        let dialled = self.dial(last, via.as_ref(), &format!("{way}{}", last.endpoint())).await;
+        let dialled = self.dial(last, via.as_ref(), &format!("{route}{}", last.endpoint())).await;
         match (dialled, via) {
             (Err(error), Some(via)) if others && of_the_network(&error) && !via.answers().await => {
                 let detail = format!("its connection is lost: {}", via.why(&"no answer"));
@@ -222,8 +218,8 @@ impl SshConnector {
     }
 
     /// Drops a jump host's connection that no longer carries data; callers that still wait for an answer over it continue to wait.
-    async fn let_go_if_silent(&self, way: &str) -> Option<ConnectError> {
-        let shared = held(&self.jumps).get(way).cloned()?;
+    async fn drop_if_silent(&self, route: &str) -> Option<ConnectError> {
+        let shared = held(&self.jumps).get(route).cloned()?;
         // If the lock is taken, the connection is being made right now.
         let link = shared.state.try_lock().ok()?.link.clone()?;
         if !link.fell_silent().await {
@@ -238,9 +234,9 @@ impl SshConnector {
     }
 
     /// Returns the shared connection to a jump host; the first caller makes it, while the others wait.
-    async fn jump(&self, hop: &Hop, via: Option<&Arc<Link>>, way: &str) -> Result<Arc<Link>, ConnectError> {
+    async fn jump(&self, hop: &Hop, via: Option<&Arc<Link>>, route: &str) -> Result<Arc<Link>, ConnectError> {
         use std::sync::atomic::Ordering::SeqCst;
-        let shared = Arc::clone(held(&self.jumps).entry(way.to_owned()).or_default());
+        let shared = Arc::clone(held(&self.jumps).entry(route.to_owned()).or_default());
         let attempts = shared.attempts.load(SeqCst);
         let mut state = shared.state.lock().await;
         if let Some(link) = state.link.as_ref().filter(|l| l.alive()) {
@@ -249,7 +245,7 @@ impl SshConnector {
         if let Some(failure) = state.failure.as_ref().filter(|_| shared.attempts.load(SeqCst) != attempts) {
             return Err(failure.clone());
         }
-        let dialled = self.dial(hop, via, way).await;
+        let dialled = self.dial(hop, via, route).await;
         shared.attempts.fetch_add(1, SeqCst);
         match dialled {
             Ok(link) => {
@@ -264,17 +260,17 @@ impl SshConnector {
         }
     }
 
-    async fn dial(&self, hop: &Hop, via: Option<&Arc<Link>>, way: &str) -> Result<Link, ConnectError> {
-        if let Some(refusal) = held(&self.refusals).of(way, Instant::now()) {
+    async fn dial(&self, hop: &Hop, via: Option<&Arc<Link>>, route: &str) -> Result<Link, ConnectError> {
+        if let Some(refusal) = held(&self.refusals).of(route, Instant::now()) {
             return Err(refusal);
         }
-        match dial(hop, via, &self.ring, (&self.addresses, &self.known_hosts), self.options.ask.as_ref()).await {
+        match dial(hop, via, &self.ring, &self.addresses, &self.known_hosts, self.options.ask.as_ref()).await {
             Ok(link) => {
                 self.remember(hop, &link);
-                held(&self.refusals).note_success(way, hop.password.is_some());
+                held(&self.refusals).note_success(route, hop.password.is_some());
                 Ok(link)
             }
-            Err(error) => Err(held(&self.refusals).note_failure(way, error, Instant::now())),
+            Err(error) => Err(held(&self.refusals).note_failure(route, error, Instant::now())),
         }
     }
 

@@ -14,8 +14,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::addresses::Addresses;
-use super::connector::Ask;
-use super::key_file::KeyRing;
+use super::key_file::{Ask, KeyRing};
 use super::known_hosts::{Known, KnownFiles};
 use super::leash::Leash;
 use super::link::{Closed, Link};
@@ -65,7 +64,8 @@ pub(super) async fn dial(
     hop: &Hop,
     via: Option<&Arc<Link>>,
     ring: &KeyRing,
-    (addresses, known_hosts): (&Addresses, &KnownFiles),
+    addresses: &Addresses,
+    known_hosts: &KnownFiles,
     ask: Option<&Ask>,
 ) -> Result<Link, ConnectError> {
     let known = Known::read(&hop.known_hosts, &hop.host, hop.alias.as_deref(), hop.port, known_hosts);

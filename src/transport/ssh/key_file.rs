@@ -12,7 +12,8 @@ use secrecy::{ExposeSecret as _, SecretString};
 use tokio::sync::Mutex;
 use zeroize::Zeroizing;
 
-use super::connector::Ask;
+/// Asks the operator for a passphrase; returns nothing if there is no one to ask.
+pub type Ask = Arc<dyn Fn(&str) -> Option<SecretString> + Send + Sync>;
 
 /// The maximum size of a key file in bytes: RSA with 16384 bits needs 13 KiB.
 const FILE_CAP: u64 = 64 * 1024;

@@ -222,6 +222,10 @@ impl Session for SshSession {
     }
 
     fn way(&self) -> Option<&Route> {
+        self.route()
+    }
+
+    fn route(&self) -> Option<&Route> {
         self.route.as_ref()
     }
 

@@ -8,8 +8,7 @@ use russh::client::{AuthResult, Handle};
 use tokio::time::timeout;
 
 use super::agent::Agent;
-use super::connector::Ask;
-use super::key_file::KeyRing;
+use super::key_file::{Ask, KeyRing};
 use super::route::Hop;
 use super::watcher::{Seen, Watcher};
 use crate::transport::session::ConnectError;
@@ -19,7 +18,7 @@ mod keys;
 mod password;
 
 /// The maximum number of attempts: `MaxAuthTries` is 6 (sshd_config(5)), and the sixth failure closes the connection.
-const TRIES: usize = 6;
+const ATTEMPTS: usize = 6;
 
 /// A login in progress.
 pub(super) struct Login<'a> {
@@ -29,7 +28,7 @@ pub(super) struct Login<'a> {
     ask: Option<&'a Ask>,
     seen: &'a Seen,
     methods: Vec<MethodKind>,
-    tried: Vec<String>,
+    attempts: Vec<String>,
     left: usize,
 }
 
@@ -49,7 +48,7 @@ impl<'a> Login<'a> {
         ask: Option<&'a Ask>,
         seen: &'a Seen,
     ) -> Self {
-        Self { handle, hop, ring, ask, seen, methods: Vec::new(), tried: Vec::new(), left: TRIES }
+        Self { handle, hop, ring, ask, seen, methods: Vec::new(), attempts: Vec::new(), left: ATTEMPTS }
     }
 
     /// Tries all available methods until the host accepts the login.
@@ -74,7 +73,7 @@ impl<'a> Login<'a> {
         if self.password().await? == Said::In {
             return Ok(());
         }
-        if self.handle.is_closed() && self.tried.is_empty() {
+        if self.handle.is_closed() && self.attempts.is_empty() {
             return Err(self.unreachable("the connection ended during the login".to_owned()));
         }
         Err(self.refused("no login method is left to try"))
@@ -96,7 +95,7 @@ impl<'a> Login<'a> {
 
     async fn publickey(&mut self) -> Result<Said, ConnectError> {
         let mut agent = match &self.hop.agent {
-            Some(socket) => Agent::open(socket).await.map_err(|e| self.tried.push(e)).ok(),
+            Some(socket) => Agent::open(socket).await.map_err(|e| self.attempts.push(e)).ok(),
             None => None,
         };
         let candidates = self.candidates(agent.as_ref())?;
@@ -106,8 +105,8 @@ impl<'a> Login<'a> {
                 return Ok(Said::No);
             }
             if self.left == 0 {
-                self.tried.push(format!(
-                    "{} more keys not tried: hosts disconnect after {TRIES} failures (set IdentitiesOnly)",
+                self.attempts.push(format!(
+                    "{} more keys not tried: hosts disconnect after {ATTEMPTS} failures (set IdentitiesOnly)",
                     count - index
                 ));
                 return Ok(Said::No);
@@ -129,14 +128,14 @@ impl<'a> Login<'a> {
         let said = self.note(result);
         match said {
             Said::In => {}
-            Said::More => self.tried.push(format!("{what}: accepted, but the host wants more")),
-            Said::No => self.tried.push(format!("{what}: rejected")),
+            Said::More => self.attempts.push(format!("{what}: accepted, but the host wants more")),
+            Said::No => self.attempts.push(format!("{what}: rejected")),
         }
         said
     }
 
     fn skip(&mut self, text: String) -> Said {
-        self.tried.push(text);
+        self.attempts.push(text);
         Said::No
     }
 
@@ -167,8 +166,8 @@ impl<'a> Login<'a> {
         if !said.is_empty() {
             detail.push_str(&format!("\n  the host says: {said}"));
         }
-        for tried in &self.tried {
-            detail.push_str(&format!("\n  {tried}"));
+        for attempt in &self.attempts {
+            detail.push_str(&format!("\n  {attempt}"));
         }
         ConnectError::LoginRefused { host: self.hop.label.clone(), user: self.hop.user.clone(), detail }
     }

@@ -27,22 +27,22 @@ struct Login {
 
 impl Refusals {
     /// Returns the error for a login that must not be tried now.
-    pub(super) fn of(&self, way: &str, now: Instant) -> Option<ConnectError> {
-        let (error, until) = self.0.get(way)?.refused.as_ref()?;
+    pub(super) fn of(&self, route: &str, now: Instant) -> Option<ConnectError> {
+        let (error, until) = self.0.get(route)?.refused.as_ref()?;
         until.is_none_or(|until| now < until).then(|| error.clone())
     }
 
-    pub(super) fn note_success(&mut self, way: &str, has_password: bool) {
+    pub(super) fn note_success(&mut self, route: &str, has_password: bool) {
         self.0.insert(
-            way.to_owned(),
+            route.to_owned(),
             Login { pauses: if has_password { WITH_PASSWORD } else { WITH_KEY }, refused: None },
         );
     }
 
     /// Records a failure, and returns the error to report. While retries are left, the host counts as unreachable.
-    pub(super) fn note_failure(&mut self, way: &str, error: ConnectError, now: Instant) -> ConnectError {
+    pub(super) fn note_failure(&mut self, route: &str, error: ConnectError, now: Instant) -> ConnectError {
         let ConnectError::LoginRefused { host, user, detail } = &error else { return error };
-        let login = self.0.entry(way.to_owned()).or_default();
+        let login = self.0.entry(route.to_owned()).or_default();
         let (error, until) = match login.pauses.split_first() {
             Some((pause, rest)) => {
                 login.pauses = rest;
@@ -68,16 +68,16 @@ mod tests {
     fn attempts(refusals: &mut Refusals) -> Vec<u64> {
         let start = Instant::now();
         let error = ConnectError::LoginRefused { host: "h".into(), user: "ops".into(), detail: String::new() };
-        let mut tried = Vec::new();
+        let mut attempts = Vec::new();
         for second in 0..1000 {
             let now = start + Duration::from_secs(second);
             if refusals.of("h", now).is_none() {
                 refusals.note_failure("h", error.clone(), now);
-                tried.push(second);
+                attempts.push(second);
             }
         }
         assert!(matches!(refusals.of("h", start), Some(ConnectError::LoginRefused { .. })));
-        tried
+        attempts
     }
 
     #[test]

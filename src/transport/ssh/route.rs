@@ -6,6 +6,7 @@ use std::time::Duration;
 use secrecy::SecretString;
 
 use super::config::{Agent, Family, FileLine, Files, HostConfig, Raw, Tokens};
+use super::jump::JumpText;
 use super::names::{check_host, check_user};
 use crate::transport::session::{ConnectError, Target};
 
@@ -83,12 +84,26 @@ struct Wanted<'a> {
     target: Option<&'a Target>,
 }
 
+impl<'a> Wanted<'a> {
+    /// Returns the settings of a jump host, if ssh(1) would accept its name and its port.
+    fn of_jump(written: &'a str) -> Result<Self, String> {
+        let jump = JumpText::parse(written);
+        let (host, port) = jump.host_and_port()?;
+        let port = match port {
+            Some(port) => Some(port.parse::<u16>().ok().filter(|port| *port != 0).ok_or("the port is not 1 to 65535")?),
+            None => None,
+        };
+        check_host(host)?;
+        Ok(Self { label: host, address: host, port, user: jump.user, target: None })
+    }
+}
+
 /// Returns the routes to a target in the order in which they are tried, each with its hops and the target last, and warnings about ignored
 /// directives.
 ///
 /// # Errors
 /// [`ConnectError::Config`] if a route is invalid.
-pub(super) fn ways(around: &Around<'_>, target: &Target) -> Result<(Vec<Vec<Hop>>, Vec<String>), ConnectError> {
+pub(super) fn routes(around: &Around<'_>, target: &Target) -> Result<(Vec<Vec<Hop>>, Vec<String>), ConnectError> {
     let fault = |detail: String| ConnectError::Config { host: target.name.clone(), detail };
     let wanted = Wanted {
         label: &target.name,
@@ -99,27 +114,18 @@ pub(super) fn ways(around: &Around<'_>, target: &Target) -> Result<(Vec<Vec<Hop>
     };
     let (hop, config) = around.hop(&wanted).map_err(fault)?;
     let mut warnings = config.warnings;
-    let mut way = |given: &[String]| {
-        let mut hops = Vec::new();
-        around.jumps(&expand_jumps(given, &hop, &target.address)?, &mut hops, &mut warnings, 0)?;
-        if hops.len() > JUMPS {
-            return Err(format!("{} jump hosts; at most {JUMPS} are supported", hops.len()));
-        }
-        hops.push(hop.clone());
-        Ok(hops)
-    };
     let given = if target.jump.is_empty() { config.jump.unwrap_or_default() } else { target.jump.clone() };
-    let mut ways = vec![way(&given).map_err(fault)?];
-    let direct = ways.iter().all(|hops| jumps_of(hops).is_empty());
+    let mut routes = vec![around.route(&given, &hop, &target.address, &mut warnings).map_err(fault)?];
+    let direct = routes.iter().all(|hops| jumps_of(hops).is_empty());
     for given in target.fallbacks.iter().filter(|_| !direct) {
         let wrong = |detail: String| fault(format!("quorate_fallback_jumps: {}: {detail}", given.join(",")));
-        let next = way(given).map_err(wrong)?;
+        let next = around.route(given, &hop, &target.address, &mut warnings).map_err(wrong)?;
         // If the earlier route fails, this one fails too: it would not be a real alternative.
         let same = |known: &&Vec<Hop>| begins_with(jumps_of(&next), jumps_of(known));
-        if let Some(known) = ways.iter().find(same) {
+        if let Some(known) = routes.iter().find(same) {
             return Err(wrong(format!("leads through {}, which is an earlier route", through(known))));
         }
-        ways.push(next);
+        routes.push(next);
     }
     if direct && !target.fallbacks.is_empty() {
         warnings.push(format!(
@@ -127,7 +133,7 @@ pub(super) fn ways(around: &Around<'_>, target: &Target) -> Result<(Vec<Vec<Hop>
             target.name
         ));
     }
-    Ok((ways, warnings))
+    Ok((routes, warnings))
 }
 
 /// Returns the hops before the target.
@@ -160,10 +166,27 @@ fn expand_jumps(given: &[String], hop: &Hop, name: &str) -> Result<Vec<String>, 
         user: &hop.user,
         alias: None,
     };
-    given.iter().filter(|j| !j.eq_ignore_ascii_case("none")).map(|j| tokens.expand(j)).collect()
+    given.iter().filter(|j| !j.eq_ignore_ascii_case(Target::DIRECT)).map(|j| tokens.expand(j)).collect()
 }
 
 impl Around<'_> {
+    /// Returns the hops through the given jump hosts, followed by `last`, the hop to the target at `address`.
+    fn route(
+        &self,
+        given: &[String],
+        last: &Hop,
+        address: &str,
+        warnings: &mut Vec<String>,
+    ) -> Result<Vec<Hop>, String> {
+        let mut hops = Vec::new();
+        self.jumps(&expand_jumps(given, last, address)?, &mut hops, warnings, 0)?;
+        if hops.len() > JUMPS {
+            return Err(format!("{} jump hosts; at most {JUMPS} are supported", hops.len()));
+        }
+        hops.push(last.clone());
+        Ok(hops)
+    }
+
     /// Resolves the jump hosts as `ssh -J a,b` does: the first is reached as ssh_config says, each other through the
     /// one before it.
     fn jumps(
@@ -177,12 +200,11 @@ impl Around<'_> {
             return Err(format!("ProxyJump leads through more than {JUMPS} hosts; is it a circle?"));
         }
         for (index, spec) in given.iter().enumerate() {
-            let (user, address, port) = jump(spec)?;
-            let wanted = Wanted { label: &address, address: &address, port, user: user.as_deref(), target: None };
+            let wanted = Wanted::of_jump(spec).map_err(|why| format!("jump host {spec:?}: {why}"))?;
             let (hop, config) = self.hop(&wanted).map_err(|e| format!("jump host {spec}: {e}"))?;
             warnings.extend(config.warnings);
             if index == 0 {
-                let before = expand_jumps(&config.jump.unwrap_or_default(), &hop, &address)?;
+                let before = expand_jumps(&config.jump.unwrap_or_default(), &hop, wanted.address)?;
                 self.jumps(&before, hops, warnings, depth + 1)?;
             }
             hops.push(hop);
@@ -298,31 +320,6 @@ fn agent(given: Option<&(Agent, FileLine)>, tokens: &Tokens<'_>) -> Result<Optio
         }
         None => Ok(variable("SSH_AUTH_SOCK")),
     }
-}
-
-/// Parses `[user@]host[:port]` or `ssh://[user@]host[:port]`, with an IPv6 address in brackets.
-fn jump(spec: &str) -> Result<(Option<String>, String, Option<u16>), String> {
-    let fault = |what: &str| format!("jump host {spec:?}: {what}");
-    let rest = spec.strip_prefix("ssh://").map_or(spec, |r| r.trim_end_matches('/'));
-    let (user, place) = rest.rsplit_once('@').map_or((None, rest), |(u, p)| (Some(u.to_owned()), p));
-    let (host, port) = match place.strip_prefix('[') {
-        Some(inner) => {
-            let (host, after) = inner.split_once(']').ok_or_else(|| fault("'[' without ']'"))?;
-            match after.strip_prefix(':') {
-                Some(port) => (host, Some(port)),
-                None if after.is_empty() => (host, None),
-                None => return Err(fault("expected ':' after ']'")),
-            }
-        }
-        None if place.matches(':').count() > 1 => (place, None),
-        None => place.split_once(':').map_or((place, None), |(h, p)| (h, Some(p))),
-    };
-    let port = match port {
-        Some(p) => Some(p.parse::<u16>().ok().filter(|p| *p != 0).ok_or_else(|| fault("the port is not 1 to 65535"))?),
-        None => None,
-    };
-    check_host(host).map_err(|e| fault(&e))?;
-    Ok((user, host.to_owned(), port))
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use super::super::options::jump_and_unchecked;
 use super::directive::{Treatment, broken_in, nearest, treatment};
 use super::read::{Directive, FileLine, Files};
 use super::words;
+use crate::transport::Target;
 
 /// The agent that a host's configuration selects.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -254,7 +255,7 @@ fn agent(word: &str) -> Result<Agent, String> {
 
 fn jumps(words: &[String]) -> Vec<String> {
     let list = words.join(" ");
-    if list.eq_ignore_ascii_case("none") {
+    if list.eq_ignore_ascii_case(Target::DIRECT) {
         return Vec::new();
     }
     list.split(',').map(|j| j.trim().to_owned()).collect()

@@ -36,7 +36,7 @@ impl Login<'_> {
                     return Err(self.config(format!("{}: no such key file", identity.path.display())));
                 }
                 (Err(NoKey::Missing), Some(Source::Config(place))) => {
-                    self.tried.push(format!("{} ({place}) does not exist", identity.path.display()));
+                    self.attempts.push(format!("{} ({place}) does not exist", identity.path.display()));
                     continue;
                 }
                 (Err(NoKey::Missing), None) => continue,
@@ -45,7 +45,7 @@ impl Login<'_> {
                 }
                 (Err(NoKey::Unusable(text)), Some(Source::Target)) => return Err(self.config(text)),
                 (Err(NoKey::Unusable(text)), None) => {
-                    self.tried.push(text);
+                    self.attempts.push(text);
                     continue;
                 }
             };
@@ -58,7 +58,7 @@ impl Login<'_> {
                     return Err(self.config(text));
                 }
                 if identity.named.is_some() {
-                    self.tried.push(text);
+                    self.attempts.push(text);
                 }
                 continue;
             }
@@ -98,7 +98,7 @@ impl Login<'_> {
             Ok(result) => Ok(self.tell(&result, what)),
             // If the agent does not sign (no confirmation, no touch), the login continues with other keys.
             Err(error) => {
-                self.tried.push(format!("{what}: the agent did not sign ({error})"));
+                self.attempts.push(format!("{what}: the agent did not sign ({error})"));
                 Ok(Said::No)
             }
         }
@@ -179,7 +179,7 @@ impl Login<'_> {
         match within(self.hop.timeout, self.handle.best_supported_rsa_hash()).await.map_err(|e| self.unreachable(e))? {
             Some(Some(hash)) => Ok(Some(Some(hash))),
             Some(None) => {
-                self.tried.push(format!(
+                self.attempts.push(format!(
                     "{}: the host accepts RSA only with SHA-1, which is broken",
                     describe(public.key_data())
                 ));

@@ -34,11 +34,11 @@ fn all(text: &str, target: &Target) -> Result<(Vec<Vec<Hop>>, Vec<String>), Stri
         known_hosts: &[PathBuf::from("/given")],
         alive: (Duration::from_secs(15), 3),
     };
-    ways(&around, target).map_err(|e| e.to_string())
+    routes(&around, target).map_err(|e| e.to_string())
 }
 
 fn hops(text: &str, target: &Target) -> Result<Vec<Hop>, String> {
-    all(text, target).map(|(mut ways, _)| ways.remove(0))
+    all(text, target).map(|(mut routes, _)| routes.remove(0))
 }
 
 fn endpoints(text: &str, target: &Target) -> Vec<String> {
@@ -121,24 +121,24 @@ fn refuses_group_cycles_long_chains_and_reserved_names() {
 fn fallback_routes_are_resolved_like_the_first_and_must_differ() {
     let text = "Host etcd1\n  ProxyJump bastion\nHost bastion2\n  User b\n  Port 2222\n  ProxyJump gate\n";
     let with = |fallbacks: &[&[&str]]| {
-        let fallbacks = fallbacks.iter().map(|way| way.iter().map(|jump| (*jump).to_owned()).collect()).collect();
+        let fallbacks = fallbacks.iter().map(|route| route.iter().map(|jump| (*jump).to_owned()).collect()).collect();
         Target { fallbacks, ..target("etcd1") }
     };
-    let (ways, _) = all(text, &with(&[&["bastion2"][..], &["x@a:1", "b"][..]])).expect("ways");
-    let names: Vec<String> = ways.iter().map(|hops| through(hops)).collect();
+    let (routes, _) = all(text, &with(&[&["bastion2"][..], &["x@a:1", "b"][..]])).expect("routes");
+    let names: Vec<String> = routes.iter().map(|hops| through(hops)).collect();
     assert_eq!(names, ["bastion", "gate,bastion2:2222", "a:1,b"]);
-    assert!(ways.iter().all(|hops| hops.last().is_some_and(|hop| hop.endpoint() == "me@etcd1:22")));
-    for (way, why) in [
+    assert!(routes.iter().all(|hops| hops.last().is_some_and(|hop| hop.endpoint() == "me@etcd1:22")));
+    for (route, why) in [
         (&["bastion"][..], "leads through bastion, which is an earlier route"),
         (&["bastion", "inner"][..], "leads through bastion, which is an earlier route"),
         (&["a:0"][..], "port"),
     ] {
-        let error = all(text, &with(&[way])).expect_err(why);
-        assert!(error.starts_with(&format!("member: quorate_fallback_jumps: {}: ", way.join(","))), "{error}");
+        let error = all(text, &with(&[route])).expect_err(why);
+        assert!(error.starts_with(&format!("member: quorate_fallback_jumps: {}: ", route.join(","))), "{error}");
         assert!(error.contains(why), "{error}");
     }
     // The bastion itself, in a group whose other hosts are behind it.
-    let (ways, warnings) = all("", &with(&[&["bastion2"]])).expect("ways");
-    assert_eq!(ways.len(), 1);
+    let (routes, warnings) = all("", &with(&[&["bastion2"]])).expect("routes");
+    assert_eq!(routes.len(), 1);
     assert!(warnings.iter().any(|text| text.contains("quorate_fallback_jumps is not used")), "{warnings:?}");
 }

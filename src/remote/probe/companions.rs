@@ -1,10 +1,10 @@
 //! The units that systemd stops together with a unit.
 
-use super::{Probe, RemoteError};
-use crate::remote::check_unit_name;
+use super::Probe;
+use crate::remote::{RemoteError, check_unit_name};
 
 /// `$1` is the unit.
-const COMPANIONS: &str = concat!(include_str!("companions.sh"), "companions \"$1\"\n");
+const COMPANIONS: &str = concat!(include_str!("../transaction/companions.sh"), "companions \"$1\"\n");
 
 impl Probe {
     /// The running units that an order to stop this one stops too: units that require it, are bound to it, are part of it, and so on.

@@ -24,7 +24,7 @@ pub(super) const fn of_the_network(error: &ConnectError) -> bool {
 
 /// The state of routes, by the list of all routes of a target: hosts behind the same bastions share an entry.
 #[derive(Default)]
-pub(super) struct Detours(Mutex<HashMap<String, Known>>);
+pub(super) struct RouteChoices(Mutex<HashMap<String, Known>>);
 
 #[derive(Clone, Default)]
 struct Known {
@@ -36,19 +36,19 @@ struct Known {
 
 /// An attempt to reach a target by one of its routes.
 pub(super) struct Attempt<'a> {
-    detours: &'a Detours,
+    choices: &'a RouteChoices,
     routes: &'a [Vec<Hop>],
     key: String,
     known: Known,
     failures: Vec<ConnectError>,
 }
 
-impl Detours {
+impl RouteChoices {
     /// Starts an attempt.
     pub(super) fn attempt<'a>(&'a self, routes: &'a [Vec<Hop>]) -> Attempt<'a> {
         let key = routes.iter().map(|hops| through(hops)).collect::<Vec<_>>().join(" ");
         let known = self.0.lock().get(&key).cloned().unwrap_or_default();
-        Attempt { detours: self, routes, key, known, failures: Vec::new() }
+        Attempt { choices: self, routes, key, known, failures: Vec::new() }
     }
 }
 
@@ -62,12 +62,17 @@ impl<'a> Attempt<'a> {
     }
 
     /// Records that this route has stopped answering, so that it is dialled after the others.
-    pub(super) fn is_silent(&mut self, number: usize, error: &ConnectError) {
+    pub(super) fn mark_silent(&mut self, number: usize, error: &ConnectError) {
         self.known.why.insert(number, seen(error));
     }
 
     /// Records that this route failed at a jump host. If it returns an error, no other route is to be tried.
-    pub(super) fn at_a_jump(&mut self, target: &str, number: usize, error: ConnectError) -> Option<ConnectError> {
+    pub(super) fn note_jump_failure(
+        &mut self,
+        target: &str,
+        number: usize,
+        error: ConnectError,
+    ) -> Option<ConnectError> {
         if of_the_network(&error) {
             self.known.why.insert(number, seen(&error));
             self.failures.push(error);
@@ -85,7 +90,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// Records that this route led to the target.
-    pub(super) fn went(mut self, number: usize) -> Route {
+    pub(super) fn note_success(mut self, number: usize) -> Route {
         self.known.why.remove(&number);
         self.known.last = number;
         let mut why: Vec<(&usize, &String)> = self.known.why.iter().collect();
@@ -95,7 +100,7 @@ impl<'a> Attempt<'a> {
             first: number == 0,
             why: why.into_iter().map(|(_, seen)| seen.as_str()).collect::<Vec<_>>().join("; "),
         };
-        self.detours.0.lock().insert(self.key, self.known);
+        self.choices.0.lock().insert(self.key, self.known);
         route
     }
 

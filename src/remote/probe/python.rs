@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::job::{NOISE_CAP, OUTPUT_CAP};
-use super::shell;
-use super::{Probe, Ran, RemoteError, RemotePath};
+use crate::remote::host::job::{NOISE_CAP, OUTPUT_CAP};
+use crate::remote::shell;
+use crate::remote::{Probe, Ran, RemoteError, RemotePath};
 use crate::transport::{ExecError, ExitStatus, Marks, Resident, Unanswered};
 
 /// The program that runs the modules.

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use indexmap::IndexSet;
 use regex::Regex;
 
-use super::hosts::{Inventory, Warning};
 use super::precedence::LOCALHOST;
-use super::{address, file, glob, names, nearest};
+use super::{Inventory, Warning};
+use crate::inventory::{address, file, glob, names, nearest};
 
 /// Why a pattern can't be used to select hosts.
 #[derive(Debug, thiserror::Error)]

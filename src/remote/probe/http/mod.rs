@@ -182,13 +182,14 @@ impl Probe {
     }
 
     async fn http_by(&self, request: HttpRequest, version: Version) -> Result<HttpResponse, HttpError> {
-        let (first, mut asked) = (Instant::now(), 0);
+        let first = Instant::now();
+        let mut attempts = 0;
         loop {
-            asked += 1;
+            attempts += 1;
             let answer = self.http_once(request.clone(), version).await;
             let Err(HttpError { kind: HttpErrorKind::Lost(lost), .. }) = &answer else { return answer };
             let may = request.question && self.host.repeats;
-            if !may || !self.host.session().again(lost, asked, first).await {
+            if !may || !self.host.session().again(lost, attempts, first).await {
                 return answer;
             }
         }

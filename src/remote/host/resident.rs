@@ -3,9 +3,9 @@
 use secrecy::ExposeSecret as _;
 use sha2::{Digest as _, Sha256};
 
-use super::shell::{self, Program};
-use super::sink::hex;
-use super::{RemoteError, RemoteHost};
+use crate::remote::shell::{self, Program};
+use crate::remote::sink::hex;
+use crate::remote::{RemoteError, RemoteHost};
 use crate::transport::{ExecError, Marks, Output, Resident, Turn, Unanswered};
 
 impl RemoteHost {
@@ -26,7 +26,7 @@ impl RemoteHost {
             return None;
         }
         if self.stays {
-            residents.may_begin(&self.acts_as());
+            residents.allow_start(&self.acts_as());
         }
         let (turn, resident) = residents.turn_soon(&self.acts_as()).await?;
         let (mut resident, first) = match resident {
@@ -80,14 +80,14 @@ impl RemoteHost {
     }
 
     /// Notes that a command has run alone: the next one may start a resident loader.
-    pub(super) fn has_run_alone(&self) {
+    pub(super) fn note_run_alone(&self) {
         if let Some(residents) = self.session.residents() {
-            residents.may_begin(&self.acts_as());
+            residents.allow_start(&self.acts_as());
         }
     }
 
     /// A name for the user and the password (as a hash): with another password, sudo is asked again.
-    pub(super) fn acts_as(&self) -> String {
+    pub(in crate::remote) fn acts_as(&self) -> String {
         let Some(b) = &self.r#become else { return String::new() };
         let password = b.password.as_ref().map_or("", |secret| secret.expose_secret());
         format!("{} {}", b.user, hex(&Sha256::digest(password)))

@@ -183,7 +183,13 @@ fn encrypted_files_are_read_with_their_password_and_missed_without() {
     let sealed = |text: &str| key().encrypt(text.as_bytes(), DEFAULT_ID).unwrap();
     let folder = folder(&[("hosts", "[web]\nh1\n[db]\nh2\n"), ("group_vars/db/vault.yml", &sealed("a: 1\n"))]);
     let hosts = folder.path().join("hosts");
-    let read = |vault: &Vault| Inventory::load_with(std::slice::from_ref(&hosts), None, vault);
+    let read = |vault: &Vault| {
+        Inventory::from_sources(&Sources {
+            paths: std::slice::from_ref(&hosts),
+            vault: vault.clone(),
+            ..Sources::default()
+        })
+    };
     let vault = Vault::new(move || VaultKeys { keys: vec![key()], ..VaultKeys::default() });
     let (inventory, _) = read(&vault).unwrap();
     assert_eq!(inventory.host_var("h2", "a").unwrap().to_json(), 1);

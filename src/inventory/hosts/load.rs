@@ -3,12 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::entry::hosts_from;
-use super::file::{self, Input, InventoryError};
-use super::hosts::{Inventory, Warning};
-use super::vars_files::Surroundings;
-use super::{Node, NodeValue, Place, Problem, Source, Vault, dynamic, from_yaml, groups, ini, vars_files};
+use super::{Inventory, Surroundings, Warning};
 use crate::ansible::Ansible;
+use crate::inventory::entry::hosts_from;
+use crate::inventory::file::{self, Input, InventoryError, is_host_list, sorted};
+use crate::inventory::{Node, NodeValue, Place, Problem, Source, Vault, dynamic, from_yaml, groups, ini, vars_files};
 
 /// The maximum depth of nested folders in a source; otherwise a link to a parent folder would never end.
 const FOLDER_DEPTH: usize = 16;
@@ -16,6 +15,19 @@ const FOLDER_DEPTH: usize = 16;
 /// Endings of files that are skipped in a folder source (ansible-core 2.21: `REJECT_EXTS` and `INVENTORY_IGNORE_EXTS`).
 const IGNORED_ENDINGS: [&str; 11] =
     [".pyc", ".pyo", ".swp", ".bak", "~", ".rpm", ".md", ".txt", ".rst", ".orig", ".cfg"];
+
+/// Everything that an inventory is read from.
+#[derive(Clone, Debug, Default)]
+pub struct Sources<'a> {
+    /// Files (INI, YAML or JSON), folders of such files, and host lists with a comma in them (`h1,h2:2222,`).
+    pub paths: &'a [PathBuf],
+    /// The folder of the playbook, which may have `group_vars` and `host_vars`.
+    pub playbook_dir: Option<&'a Path>,
+    /// The passwords for files that are encrypted as a whole.
+    pub vault: Vault,
+    /// The installed ansible-core, which reads all sources if one of them names an inventory plugin.
+    pub ansible: Ansible,
+}
 
 impl Inventory {
     /// Reads all sources into one inventory, in order, with the variables files beside them and beside the playbook.
@@ -26,7 +38,7 @@ impl Inventory {
     /// Anything that is wrong in any source. Ansible warns and continues with what it has read so far; quorate does not, because a
     /// cluster with some of its members missing looks healthy.
     pub fn load(sources: &[PathBuf], playbook_dir: Option<&Path>) -> Result<(Self, Vec<Warning>), InventoryError> {
-        Self::load_with(sources, playbook_dir, &Vault::default())
+        Self::from_sources(&Sources { paths: sources, playbook_dir, ..Sources::default() })
     }
 
     /// Reads all sources like [`Inventory::load`], and decrypts files that are encrypted as a whole.
@@ -35,38 +47,51 @@ impl Inventory {
     ///
     /// # Errors
     /// Those of [`Inventory::load`], and an inventory file that no password opens.
+    #[deprecated(note = "use `from_sources`")]
     pub fn load_with(
         sources: &[PathBuf],
         playbook_dir: Option<&Path>,
         vault: &Vault,
     ) -> Result<(Self, Vec<Warning>), InventoryError> {
-        Self::load_through(sources, playbook_dir, vault, &Ansible::default())
+        Self::from_sources(&Sources { paths: sources, playbook_dir, vault: vault.clone(), ..Sources::default() })
     }
 
     /// Reads all sources like [`Inventory::load_with`]; if one of them names an inventory plugin, an installed ansible-core reads them all.
     ///
     /// # Errors
     /// Those of [`Inventory::load_with`], and what Ansible says.
+    #[deprecated(note = "use `from_sources`")]
     pub fn load_through(
         sources: &[PathBuf],
         playbook_dir: Option<&Path>,
         vault: &Vault,
         ansible: &Ansible,
     ) -> Result<(Self, Vec<Warning>), InventoryError> {
+        Self::from_sources(&Sources { paths: sources, playbook_dir, vault: vault.clone(), ansible: ansible.clone() })
+    }
+
+    /// Reads all sources into one inventory, including encrypted files and those for inventory plugins.
+    ///
+    /// A variables file that no password opens is left out: [`Inventory::locked_files`] tells whose variables are incomplete.
+    ///
+    /// # Errors
+    /// Those of [`Inventory::load`], an inventory file that no password opens, and what Ansible says.
+    pub fn from_sources(sources: &Sources<'_>) -> Result<(Self, Vec<Warning>), InventoryError> {
+        let Sources { paths, playbook_dir, vault, ansible } = sources;
         let mut loader = Loader { inventory: Self::new(), warnings: Vec::new(), vault, plugin: None };
-        for source in sources {
+        for source in *paths {
             loader.source(source)?;
         }
         if let Some((file, plugin)) = loader.plugin.take() {
             // A plugin may build on the hosts of all other sources.
             loader = Loader { inventory: Self::new(), ..loader };
-            loader.by_ansible(ansible, sources, &file, &plugin)?;
+            loader.by_ansible(ansible, paths, &file, &plugin)?;
         }
         let Loader { mut inventory, mut warnings, .. } = loader;
         let nowhere = Place::new(&Source::new("<inventory>", ""), 0, 0);
         inventory.settle(&nowhere)?;
         inventory.surroundings = Surroundings {
-            sources: sources.to_vec(),
+            sources: paths.to_vec(),
             playbook: playbook_dir.map(Path::to_path_buf),
             vault: vault.clone(),
         };
@@ -75,11 +100,6 @@ impl Inventory {
         inventory.shrink();
         Ok((inventory, warnings))
     }
-}
-
-/// Returns whether a source is a host list and not a path.
-pub(super) fn is_host_list(source: &Path) -> bool {
-    source.to_string_lossy().contains(',') && !source.exists()
 }
 
 struct Loader<'v> {
@@ -210,17 +230,6 @@ impl Loader<'_> {
         }
         Ok(())
     }
-}
-
-/// Returns the paths in a folder, in the byte order of their names.
-pub(super) fn sorted(folder: &Path) -> Result<Vec<PathBuf>, InventoryError> {
-    let entries = std::fs::read_dir(folder).map_err(InventoryError::read(folder))?;
-    let mut paths = Vec::new();
-    for entry in entries {
-        paths.push(entry.map_err(InventoryError::read(folder))?.path());
-    }
-    paths.sort_by(|a, b| a.file_name().cmp(&b.file_name()));
-    Ok(paths)
 }
 
 #[cfg(test)]

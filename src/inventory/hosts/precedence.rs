@@ -5,8 +5,8 @@ use std::path::Path;
 
 use indexmap::IndexMap;
 
-use super::hosts::{Group, Inventory, Vars, VarsFiles, Warning};
-use super::{Node, NodeValue, Place, Problem, ScalarStyle, Source};
+use super::{Group, Inventory, Vars, VarsFiles, Warning};
+use crate::inventory::{Node, NodeValue, Place, Problem, ScalarStyle, Source};
 
 /// Names that mean this machine even if the inventory does not mention them (ansible-core 2.21, `constants.py: LOCALHOST`).
 pub(super) const LOCALHOST: [&str; 3] = ["127.0.0.1", "localhost", "::1"];
@@ -190,8 +190,9 @@ impl Inventory {
         let mut known: HashMap<(String, String), &str> = HashMap::new();
         let mut shared: BTreeMap<(String, String), Vec<&str>> = BTreeMap::new();
         for name in self.hosts.keys() {
-            let last_set =
-                |keys: [&str; 2]| keys.iter().rev().find_map(|key| self.host_var(name, key)).map(super::python::str);
+            let last_set = |keys: [&str; 2]| {
+                keys.iter().rev().find_map(|key| self.host_var(name, key)).map(crate::inventory::python::str)
+            };
             let address = last_set(["ansible_host", "ansible_ssh_host"]).unwrap_or_else(|| name.clone());
             let port = last_set(["ansible_port", "ansible_ssh_port"]).unwrap_or_default();
             let connection = self.host_var(name, "ansible_connection").and_then(Node::as_str);

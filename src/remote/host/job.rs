@@ -6,17 +6,17 @@ use memchr::memmem;
 use secrecy::ExposeSecret;
 use tokio::io::AsyncReadExt;
 
-use super::shell::{self, Program};
-use super::sink::{Sink, SinkHandle};
-use super::{RemoteError, RemoteHost, RemotePath};
+use crate::remote::shell::{self, Program};
+use crate::remote::sink::{Sink, SinkHandle};
+use crate::remote::{RemoteError, RemoteHost, RemotePath};
 use crate::transport::{Drain, Exec, ExecError, ExitStatus, Output, Stdin};
 
 /// How much standard output is kept by default; what a module registers or shows is far below it.
-pub(super) const OUTPUT_CAP: usize = 1024 * 1024;
+pub(in crate::remote) const OUTPUT_CAP: usize = 1024 * 1024;
 /// How much standard error is kept.
 const STDERR_CAP: usize = 256 * 1024;
 /// What a login shell, a banner or sudo's lecture may print before the command itself starts.
-pub(super) const NOISE_CAP: usize = 64 * 1024;
+pub(in crate::remote) const NOISE_CAP: usize = 64 * 1024;
 
 /// How a command on a host ended, with what it printed.
 #[derive(Clone, Debug)]
@@ -73,25 +73,25 @@ fn one_line(bytes: &[u8]) -> String {
 }
 
 /// One command to run on a host.
-pub(super) struct Job<'a> {
+pub(in crate::remote) struct Job<'a> {
     /// Its purpose, in messages: "read /etc/x".
-    pub(super) act: &'a str,
-    pub(super) argv: Vec<&'a str>,
-    pub(super) chdir: Option<&'a RemotePath>,
-    pub(super) stdin: Stdin,
-    pub(super) deadline: Option<Duration>,
-    pub(super) cap: usize,
+    pub(in crate::remote) act: &'a str,
+    pub(in crate::remote) argv: Vec<&'a str>,
+    pub(in crate::remote) chdir: Option<&'a RemotePath>,
+    pub(in crate::remote) stdin: Stdin,
+    pub(in crate::remote) deadline: Option<Duration>,
+    pub(in crate::remote) cap: usize,
     /// Whether it is an operator's command, which may leave something behind that keeps printing.
-    pub(super) alone: bool,
+    pub(in crate::remote) alone: bool,
     /// Whether it is a script that ends by itself, since it only asks the kernel about names. It then needs no time limit on the host.
-    pub(super) brief: bool,
+    pub(in crate::remote) brief: bool,
     /// The script in `argv`, if it is one of quorate's own.
     script: Option<&'static str>,
 }
 
 impl<'a> Job<'a> {
     /// `argv` with no input and the usual limits.
-    pub(super) fn new(act: &'a str, argv: Vec<&'a str>) -> Self {
+    pub(in crate::remote) fn new(act: &'a str, argv: Vec<&'a str>) -> Self {
         Self {
             act,
             argv,
@@ -106,14 +106,14 @@ impl<'a> Job<'a> {
     }
 
     /// A fixed POSIX sh text with positional parameters; `$0`, which `ps` shows, states its purpose.
-    pub(super) fn script(act: &'a str, text: &'static str, args: &[&'a str]) -> Self {
+    pub(in crate::remote) fn script(act: &'a str, text: &'static str, args: &[&'a str]) -> Self {
         let mut argv = vec!["/bin/sh", "-c", text, act];
         argv.extend_from_slice(args);
         Self { script: Some(text), ..Self::new(act, argv) }
     }
 
     /// Applies the caller's options.
-    pub(super) fn with(mut self, options: &'a RunOptions) -> Self {
+    pub(in crate::remote) fn with(mut self, options: &'a RunOptions) -> Self {
         if let Some(bytes) = &options.stdin {
             self.stdin = Stdin::Bytes(bytes.clone());
         }
@@ -135,11 +135,11 @@ impl<'a> Job<'a> {
         (!self.alone).then_some(Self { stdin, argv, ..*self })
     }
 
-    pub(super) fn brief(self) -> Self {
+    pub(in crate::remote) fn brief(self) -> Self {
         Self { brief: true, ..self }
     }
 
-    pub(super) fn cap(mut self, cap: usize) -> Self {
+    pub(in crate::remote) fn cap(mut self, cap: usize) -> Self {
         self.cap = cap;
         self
     }
@@ -154,7 +154,7 @@ fn both_ends(text: &[u8], cap: usize) -> Vec<u8> {
 
 impl RemoteHost {
     /// Runs the command and waits for its end. A question that is lost with its connection is asked again, if the session allows it.
-    pub(super) async fn perform(&self, job: Job<'_>) -> Result<Ran, RemoteError> {
+    pub(in crate::remote) async fn perform(&self, job: Job<'_>) -> Result<Ran, RemoteError> {
         let (first, mut asked, mut job) = (Instant::now(), 0, job);
         loop {
             let again = if self.repeats { job.again() } else { None };
@@ -184,7 +184,11 @@ impl RemoteHost {
     }
 
     /// Runs the command, with its standard output going into `sink`.
-    pub(super) async fn perform_into(&self, job: Job<'_>, sink: Sink) -> Result<(Ran, u64, String), RemoteError> {
+    pub(in crate::remote) async fn perform_into(
+        &self,
+        job: Job<'_>,
+        sink: Sink,
+    ) -> Result<(Ran, u64, String), RemoteError> {
         let act = job.act;
         let mut handle: Option<SinkHandle> = None;
         let ended = self
@@ -256,7 +260,7 @@ impl RemoteHost {
         match self.session.exec(exec).await {
             Ok(output) => {
                 if after(&output.stderr, &format!("{nonce}-start\n")).is_some() {
-                    self.has_run_alone();
+                    self.note_run_alone();
                 }
                 Ok((nonce, output))
             }
@@ -297,7 +301,7 @@ impl RemoteHost {
         self.answer(act, format!("the login shell did not run the command ({:?}): {noise}", output.status))
     }
 
-    pub(super) fn not_become(&self, said: &str) -> RemoteError {
+    pub(in crate::remote) fn not_become(&self, said: &str) -> RemoteError {
         let user = self.r#become.as_ref().map(|b| b.user.clone()).unwrap_or_default();
         let detail = if said.is_empty() { "sudo gave no reason".to_owned() } else { self.redacted(said) };
         RemoteError::Become { host: self.name().to_owned(), user, detail }

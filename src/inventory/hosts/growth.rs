@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{Entry, Inventory, InventoryError, Place, Problem, vars_files};
+use crate::inventory::{Entry, Inventory, InventoryError, Place, Problem, vars_files};
 
 /// A host that is added, or put into more groups.
 #[derive(Clone, Debug)]
