@@ -67,7 +67,8 @@ fn cases(kind: &str) -> Vec<PathBuf> {
 fn read(path: &Path) -> Result<Playbook, Vec<Problem>> {
     // Without the folders of whoever runs the tests.
     let search = Search { playbook: path.parent().unwrap().to_owned(), ..Search::default() };
-    playbook::read(&Source::new(path, fs::read_to_string(path).unwrap()), &vocabulary(), &search)
+    let source = Source::new(path, fs::read_to_string(path).unwrap());
+    playbook::Parser { vocabulary: &vocabulary(), search: &search }.playbook(&source).checked()
 }
 
 /// Compares each case with the answer beside it, and shows all differences before the test fails.

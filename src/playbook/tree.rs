@@ -29,6 +29,16 @@ pub struct Playbook {
     pub lost: Vec<String>,
 }
 
+impl Playbook {
+    /// Returns the playbook if it was read without faults.
+    ///
+    /// # Errors
+    /// Everything that is wrong with the playbook and its imports, in the order of the text.
+    pub fn checked(self) -> Result<Self, Vec<Problem>> {
+        if self.faults.is_empty() { Ok(self) } else { Err(self.faults) }
+    }
+}
+
 /// A Jinja expression without braces, as in `when:`.
 #[derive(Clone, Debug)]
 pub struct Expression {

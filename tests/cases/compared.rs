@@ -10,7 +10,7 @@ use quorate::engine::{Gathering, Interrupt, Means, Operator, Options, Run, Tags,
 use quorate::events::{Emitter, Event, Fault, Kind, Sink, SinkError, State, Status};
 use quorate::inventory::{Inventory, Problem, Source};
 use quorate::modules::{find, vocabulary};
-use quorate::playbook::read;
+use quorate::playbook::Parser;
 use quorate::transport::Connector;
 use serde_json::{Map, Value, json};
 
@@ -65,7 +65,7 @@ fn prepare(dir: &Path, args: &[&str], ansible: &Ansible) -> Result<Run, Vec<Prob
     options.search.extra = options.extra.clone();
     options.search.ansible = ansible.clone();
     options.gathering = Gathering::Implicit;
-    let playbook = read(&source, &vocabulary(), &options.search)?;
+    let playbook = Parser { vocabulary: &vocabulary(), search: &options.search }.playbook(&source).checked()?;
     let (inventory, _) = Inventory::load(&[dir.join("inv")], Some(dir)).unwrap();
     Run::prepare(playbook, inventory, options)
 }

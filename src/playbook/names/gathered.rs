@@ -33,14 +33,16 @@ pub fn gathers(playbook: &Playbook) -> Vec<bool> {
 pub fn gathered(uses: &[Use], _templates: &Templates, known: &BTreeSet<String>, gathers: &[bool]) -> Vec<Problem> {
     let of = |one: &Use| {
         let gathers = gathers.get(one.play).copied().unwrap_or(true);
-        gathered_in((&one.text, &one.place, &Templates::names_in(&one.text, one.bare)), known, gathers, one)
+        gathered_in(&one.text, &one.place, &Templates::names_in(&one.text, one.bare), known, gathers, one)
     };
     uses.iter().flat_map(of).collect()
 }
 
-/// Reports such facts and entries in one text, of which `names` are all names. `around` has those that are defined or guarded there.
+/// Reports the facts that are not gathered or do not exist in one text, of which `names` are all names. `around` has those that are defined or guarded there.
 pub(crate) fn gathered_in(
-    (text, place, names): (&str, &Place, &NamesIn),
+    text: &str,
+    place: &Place,
+    names: &NamesIn,
     known: &BTreeSet<String>,
     gathers: bool,
     around: &Use,

@@ -18,13 +18,14 @@ const ANSIBLE: &str = "ansible_";
 /// which tasks will run. The facts of `setup` are left to [`gathered`](super::gathered()).
 #[must_use]
 pub fn undefined(uses: &[Use], templates: &Templates, known: &BTreeSet<String>) -> Vec<Problem> {
-    let of = |one: &Use| undefined_in((one, &Templates::names_in(&one.text, one.bare)), templates, known);
+    let of = |one: &Use| undefined_in(one, &Templates::names_in(&one.text, one.bare), templates, known);
     uses.iter().flat_map(of).collect()
 }
 
-/// Reports such names in one text, of which `names` are all names.
+/// Reports the undefined names in one text, of which `names` are all names.
 pub(crate) fn undefined_in(
-    (one, names): (&Use, &NamesIn),
+    one: &Use,
+    names: &NamesIn,
     templates: &Templates,
     known: &BTreeSet<String>,
 ) -> Vec<Problem> {

@@ -13,8 +13,8 @@ use crate::inventory::{Entry, Node, NodeValue, Place, Problem, Source};
 use super::roles::Wanted;
 use super::search::{Search, file_in};
 use super::shapes::is_template;
-use super::{Brought, Reader};
-use crate::playbook::{Block, Directives, Handler, Include, Item, Role, Task, Vocabulary};
+use super::{Brought, Parser, Reader};
+use crate::playbook::{Block, Directives, Handler, Include, Item, Role, Task};
 
 /// How many files a path with a template may stand for, if these are to be looked at before the run.
 const CANDIDATES: usize = 32;
@@ -296,43 +296,43 @@ fn take_needs(block: &mut Block, around: &[Directives], needs: &mut Vec<Block>) 
     }
 }
 
-/// Reads the tasks that `include_tasks` names at `place`, for a task of this role.
-///
-/// # Errors
-/// Everything that is wrong with the file and those that it imports.
-pub fn included_tasks(
-    name: &str,
-    place: &Place,
-    role: Option<&Arc<Role>>,
-    (vocabulary, search): (&Vocabulary, &Search),
-) -> Result<(PathBuf, Included), Vec<Problem>> {
-    let folders = task_folders(role.map(AsRef::as_ref), place, &search.playbook);
-    let path = folders.iter().find_map(|folder| file_in(folder, name));
-    let path = path.ok_or_else(|| vec![missing(place, name, &folders)])?;
-    let mut reader = Reader::new(vocabulary, search);
-    (reader.role, reader.is_included) = (role.cloned(), true);
-    let mut block = Block::new(place);
-    let tasks = reader.with_path(path.clone(), place, |reader, root| reader.item_list(root, "the file"));
-    block.block = tasks.unwrap_or_default();
-    let Brought { handlers, exported, .. } = std::mem::take(&mut reader.brought);
-    reader.ended(()).map(|_| (path, Included { needs: Vec::new(), block, handlers, exported }))
-}
+impl<'a> Parser<'a> {
+    /// Reads the tasks that `include_tasks` names at `place`, for a task of this role.
+    ///
+    /// # Errors
+    /// Everything that is wrong with the file and those that it imports.
+    pub fn included_tasks(
+        self,
+        name: &str,
+        place: &Place,
+        role: Option<&Arc<Role>>,
+    ) -> Result<(PathBuf, Included), Vec<Problem>> {
+        let folders = task_folders(role.map(AsRef::as_ref), place, &self.search.playbook);
+        let path = folders.iter().find_map(|folder| file_in(folder, name));
+        let path = path.ok_or_else(|| vec![missing(place, name, &folders)])?;
+        let mut reader = self.reader_for_include(role);
+        let mut block = Block::new(place);
+        let tasks = reader.with_path(path.clone(), place, |reader, root| reader.item_list(root, "the file"));
+        block.block = tasks.unwrap_or_default();
+        let Brought { handlers, exported, .. } = std::mem::take(&mut reader.brought);
+        reader.ended(()).map(|_| (path, Included { needs: Vec::new(), block, handlers, exported }))
+    }
 
-/// Reads the role that `include_role` names with these arguments, for a task of `role`.
-///
-/// # Errors
-/// Everything that is wrong with the role.
-pub fn included_role(
-    arguments: &Entry,
-    role: Option<&Arc<Role>>,
-    (vocabulary, search): (&Vocabulary, &Search),
-) -> Result<Included, Vec<Problem>> {
-    let mut reader = Reader::new(vocabulary, search);
-    (reader.role, reader.is_included) = (role.cloned(), true);
-    let wanted = reader.asked_role(arguments, Directives::default());
-    let block = wanted.and_then(|wanted| reader.role(wanted)).unwrap_or_else(|| Block::new(&arguments.key_place));
-    let Brought { handlers, exported, .. } = std::mem::take(&mut reader.brought);
-    reader.ended(()).map(|_| Included { needs: Vec::new(), block, handlers, exported })
+    /// Reads the role that `include_role` names with these arguments, for a task of `role`.
+    ///
+    /// # Errors
+    /// Everything that is wrong with the role.
+    pub fn included_role(self, arguments: &Entry, role: Option<&Arc<Role>>) -> Result<Included, Vec<Problem>> {
+        let mut reader = self.reader_for_include(role);
+        let wanted = reader.asked_role(arguments, Directives::default());
+        let block = wanted.and_then(|wanted| reader.role(wanted)).unwrap_or_else(|| Block::new(&arguments.key_place));
+        let Brought { handlers, exported, .. } = std::mem::take(&mut reader.brought);
+        reader.ended(()).map(|_| Included { needs: Vec::new(), block, handlers, exported })
+    }
+
+    fn reader_for_include(self, role: Option<&Arc<Role>>) -> Reader<'a> {
+        Reader { role: role.cloned(), is_included: true, ..Reader::new(self.vocabulary, self.search) }
+    }
 }
 
 /// Reads the variables that `include_vars` names at `place`, for a task of this role: a file, or all files of a folder whose names fit.

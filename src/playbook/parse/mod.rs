@@ -22,7 +22,7 @@ mod task;
 mod tests;
 
 pub use arguments::key_values;
-pub use includes::{Included, flat, included_role, included_tasks, included_vars};
+pub use includes::{Included, flat, included_vars};
 pub use search::Search;
 
 use std::collections::HashSet;
@@ -41,22 +41,24 @@ use keywords::{Home, Verdict, keyword, nearest_keyword};
 /// # Errors
 /// Everything that is wrong with the playbook and its imports, in the order of the text.
 pub fn from_source(source: &Arc<Source>, vocabulary: &Vocabulary) -> Result<Playbook, Vec<Problem>> {
-    read(source, vocabulary, &Search::beside(&source.name))
+    Parser { vocabulary, search: &Search::beside(&source.name) }.playbook(source).checked()
 }
 
-/// Reads a playbook like [`from_source`], with roles and collections from elsewhere.
-///
-/// # Errors
-/// Those of [`from_source`].
-pub fn read(source: &Arc<Source>, vocabulary: &Vocabulary, search: &Search) -> Result<Playbook, Vec<Problem>> {
-    let playbook = read_anyway(source, vocabulary, search);
-    if playbook.faults.is_empty() { Ok(playbook) } else { Err(playbook.faults) }
+/// Reads playbooks, and what their tasks include.
+#[derive(Clone, Copy, Debug)]
+pub struct Parser<'a> {
+    /// The modules that tasks may call.
+    pub vocabulary: &'a Vocabulary,
+    /// Where roles and collections are.
+    pub search: &'a Search,
 }
 
-/// Reads a playbook like [`read`], and keeps what is wrong with it, so that everything else can be checked too.
-#[must_use]
-pub fn read_anyway(source: &Arc<Source>, vocabulary: &Vocabulary, search: &Search) -> Playbook {
-    looks::shared(|| read_all(source, vocabulary, search))
+impl Parser<'_> {
+    /// Reads a playbook and the files that it imports. What is wrong with it is kept in [`Playbook::faults`], so that everything else can be checked too.
+    #[must_use]
+    pub fn playbook(self, source: &Arc<Source>) -> Playbook {
+        looks::shared(|| read_all(source, self.vocabulary, self.search))
+    }
 }
 
 fn read_all(source: &Arc<Source>, vocabulary: &Vocabulary, search: &Search) -> Playbook {

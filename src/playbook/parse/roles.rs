@@ -46,6 +46,13 @@ pub(super) struct Wanted {
     pub(super) is_dependency: bool,
 }
 
+impl Wanted {
+    /// Returns the file that is asked for in place of `main`, in one folder of the role.
+    fn file_of(&self, part: &str) -> Option<Node> {
+        self.from.iter().find(|(folder, _)| *folder == part).map(|(_, node)| node.clone())
+    }
+}
+
 impl Reader<'_> {
     /// Reads `roles:` of a play or `dependencies:` of a role.
     pub(super) fn roles(&mut self, node: &Node, what: &str) -> Vec<Block> {
@@ -109,11 +116,6 @@ impl Reader<'_> {
             self.problem(&entry.value.place, format!("`{}` does not name a role", entry.key));
             return None;
         };
-        let flag = |key: &str| match entry.value.get(key).map(|node| &node.value) {
-            Some(NodeValue::Bool(flag)) => Some(*flag),
-            Some(NodeValue::String(text, _)) => crate::inventory::truth(text),
-            _ => None,
-        };
         let from = [
             ("tasks", "tasks_from"),
             ("vars", "vars_from"),
@@ -125,10 +127,10 @@ impl Reader<'_> {
             name: name.clone(),
             directives,
             from,
-            again: flag("allow_duplicates").unwrap_or(true),
+            again: flag(&entry.value, "allow_duplicates").unwrap_or(true),
             // An import shows its variables unless told not to, an include only if told to.
-            exported: flag("public").unwrap_or(keyword_name(&entry.key) == "import_role"),
-            validated: flag("rolespec_validate").unwrap_or(true),
+            exported: flag(&entry.value, "public").unwrap_or(keyword_name(&entry.key) == "import_role"),
+            validated: flag(&entry.value, "rolespec_validate").unwrap_or(true),
             is_dependency: false,
         })
     }
@@ -136,99 +138,100 @@ impl Reader<'_> {
     /// Reads a role with its dependencies into a block. Its handlers and variables are added to the play. `None` if it runs already, or something is
     /// wrong with it.
     pub(super) fn role(&mut self, wanted: Wanted) -> Option<Block> {
-        let place = wanted.name.place.clone();
-        if scalar_text(&wanted.name).is_none_or(|name| name.trim().is_empty()) {
-            self.wrong_shape("role", &wanted.name, "the name of a role");
-            return None;
-        }
-        let name = match self.rendered(&wanted.name) {
-            Ok(name) => name.trim().to_owned(),
-            Err(problem) => {
-                self.problems.push(problem);
-                return None;
-            }
-        };
-        let folder = self.role_folder(&name, &place)?;
-        let title = of_collection(&folder).unwrap_or_else(|| name.clone());
+        let place = &wanted.name.place;
+        let name = self.role_name(&wanted.name)?;
+        let folder = self.role_folder(&name, place)?;
         if looks::at(&folder, Ansible::has_plugins) {
             self.search.ansible.learn_from(&folder);
         }
         let meta = self.metadata(&folder);
-        if wanted.is_dependency
-            && self
-                .role
-                .iter()
-                .flat_map(|role| std::iter::once(role).chain(&role.parents))
-                .any(|role| role.path == folder)
-        {
-            self.problem(&place, format!("the role `{name}` depends on itself"));
+        let parents = self.roles_being_read();
+        if wanted.is_dependency && parents.iter().any(|role| role.path == folder) {
+            self.problem(place, format!("the role `{name}` depends on itself"));
             return None;
         }
-        let again = wanted.again || meta.as_ref().is_some_and(|meta| is_true(meta.get("allow_duplicates")));
+        let repeats = wanted.again || meta.as_ref().is_some_and(|meta| is_true(meta.get("allow_duplicates")));
         let identity = identity(&folder, &wanted);
-        if !self.brought.seen.insert(identity.clone()) && !again {
+        if !self.brought.seen.insert(identity.clone()) && !repeats {
             return None;
         }
-        let from = |part: &str| wanted.from.iter().find(|(folder, _)| *folder == part).map(|(_, node)| node.clone());
-        let parents: Vec<Arc<Role>> =
-            self.role.iter().flat_map(|role| std::iter::once(role).chain(&role.parents)).cloned().collect();
-        let own_vars = self.role_vars(&folder, "vars", from("vars"));
-        let own_defaults = self.role_vars(&folder, "defaults", from("defaults"));
-        let inherited =
-            |pick: fn(&Role) -> &Vec<Entry>| parents.iter().rev().flat_map(move |role| pick(role).iter().cloned());
-        let mut role = Role { name: title, path: folder.clone(), parents: parents.clone(), ..Role::default() };
-        role.defaults = inherited(|role| &role.defaults).chain(own_defaults.iter().cloned()).collect();
-        role.vars = inherited(|role| &role.vars).chain(own_vars.iter().cloned()).collect();
+        let own_vars = self.role_vars(&folder, "vars", wanted.file_of("vars"));
+        let own_defaults = self.role_vars(&folder, "defaults", wanted.file_of("defaults"));
 
-        let mut block = Block::new(&place);
-        block.directives = wanted.directives.clone();
-        let outer = self.role.replace(Arc::new(role));
+        // The dependencies see the role as their parent, without what they add to it.
+        let parent = Arc::new(Role {
+            name: of_collection(&folder).unwrap_or(name),
+            path: folder,
+            defaults: variables(parents.iter().rev(), |role| &role.defaults, &own_defaults),
+            vars: variables(parents.iter().rev(), |role| &role.vars, &own_vars),
+            parents,
+            ..Role::default()
+        });
+        let outer = self.role.replace(Arc::clone(&parent));
         self.around.push(wanted.directives.clone());
         let dependencies = self.dependencies(meta.as_deref());
-        // Tasks of a role see the variables of its dependencies too.
-        let of = |block: &Block| block.directives.role.clone();
-        let needed: Vec<Arc<Role>> = dependencies.iter().filter_map(of).collect();
-        let exported = |own: &[Entry], pick: fn(&Role) -> &Vec<Entry>| -> Vec<Entry> {
-            needed.iter().flat_map(|role| pick(role).clone()).chain(own.iter().cloned()).collect()
-        };
-        let own = self.role.take().map(|role| Role {
-            name: role.name.clone(),
-            path: role.path.clone(),
-            parents: role.parents.clone(),
-            defaults: [exported(&[], |role| &role.defaults), role.defaults.clone()].concat(),
-            vars: [exported(&[], |role| &role.exported), role.vars.clone()].concat(),
-            exported: exported(&own_vars, |role| &role.exported),
+        let role = Role {
             is_dependency: wanted.is_dependency,
             identity,
-            repeats: again,
-        });
-        let role = Arc::new(own.unwrap_or_default());
-        self.role = Some(Arc::clone(&role));
-        block.directives.role = Some(Arc::clone(&role));
-        if wanted.exported {
-            self.brought.exported.push(Arc::clone(&role));
-        }
-        block.block = dependencies.into_iter().map(|block| Item::Block(Box::new(block))).collect();
-        if wanted.validated {
-            block.block.extend(self.argument_check(meta.as_deref(), &folder, from("tasks").as_ref()));
-        }
-        let tasks = self.part(&folder, "tasks", from("tasks"));
-        block.block.extend(
-            tasks
-                .and_then(|path| {
-                    self.with_path(path, &place, |reader, root| {
-                        let what = format!("`{}`", root.place.source.name.display());
-                        reader.item_list(root, &what)
-                    })
-                })
-                .unwrap_or_default(),
-        );
-        if let Some(path) = self.part(&folder, "handlers", from("handlers")) {
-            self.role_handlers(path, &place, &role);
-        }
+            repeats,
+            ..with_dependencies(&parent, &dependencies, &own_vars)
+        };
+        let block = self.role_block(&Arc::new(role), &wanted, meta.as_deref(), dependencies);
         self.around.pop();
         self.role = outer;
         Some(block)
+    }
+
+    /// Renders the name of a role.
+    fn role_name(&mut self, node: &Node) -> Option<String> {
+        if scalar_text(node).is_none_or(|name| name.trim().is_empty()) {
+            self.wrong_shape("role", node, "the name of a role");
+            return None;
+        }
+        match self.rendered(node) {
+            Ok(name) => Some(name.trim().to_owned()),
+            Err(problem) => {
+                self.problems.push(problem);
+                None
+            }
+        }
+    }
+
+    /// Returns the role whose files are being read, followed by its parents.
+    fn roles_being_read(&self) -> Vec<Arc<Role>> {
+        self.role.iter().flat_map(|role| std::iter::once(role).chain(&role.parents)).cloned().collect()
+    }
+
+    /// Enters a role, and reads its tasks into a block, after its dependencies. Its handlers and variables are added to the play.
+    fn role_block(
+        &mut self,
+        role: &Arc<Role>,
+        wanted: &Wanted,
+        meta: Option<&Node>,
+        dependencies: Vec<Block>,
+    ) -> Block {
+        let place = &wanted.name.place;
+        self.role = Some(Arc::clone(role));
+        if wanted.exported {
+            self.brought.exported.push(Arc::clone(role));
+        }
+        let mut block = Block::new(place);
+        block.directives = wanted.directives.clone();
+        block.directives.role = Some(Arc::clone(role));
+        block.block = dependencies.into_iter().map(|block| Item::Block(Box::new(block))).collect();
+        if wanted.validated {
+            block.block.extend(self.argument_check(meta, &role.path, wanted.file_of("tasks").as_ref()));
+        }
+        if let Some(path) = self.part(&role.path, "tasks", wanted.file_of("tasks")) {
+            let tasks = self.with_path(path, place, |reader, root| {
+                reader.item_list(root, &format!("`{}`", root.place.source.name.display()))
+            });
+            block.block.extend(tasks.unwrap_or_default());
+        }
+        if let Some(path) = self.part(&role.path, "handlers", wanted.file_of("handlers")) {
+            self.role_handlers(path, place, role);
+        }
+        block
     }
 
     /// Reads the handlers of a role into those of the play.
@@ -275,13 +278,10 @@ impl Reader<'_> {
                 std::fs::read_dir(folder).into_iter().flatten().flatten().filter(|entry| entry.path().is_dir());
             known.extend(entries.map(|entry| entry.file_name().to_string_lossy().into_owned()));
         }
-        let shown = |folder: &PathBuf| {
-            if folder.as_os_str().is_empty() { ".".to_owned() } else { folder.display().to_string() }
-        };
-        let mut tried: Vec<String> = folders.iter().map(shown).collect();
+        let mut searched: Vec<String> = folders.iter().map(|folder| shown(folder)).collect();
         let mut seen = std::collections::HashSet::new();
-        tried.retain(|folder| seen.insert(folder.clone()));
-        let problem = Problem::new(place, format!("there is no role `{name}` in {}", tried.join(", ")));
+        searched.retain(|folder| seen.insert(folder.clone()));
+        let problem = Problem::new(place, format!("there is no role `{name}` in {}", searched.join(", ")));
         self.problems.push(match nearest(last, known.iter().map(String::as_str)) {
             Some(near) => problem.help(format!("did you mean `{near}`?")),
             None => problem.help(format!(
@@ -364,6 +364,43 @@ impl Reader<'_> {
         let node = Node::new(place, NodeValue::Mapping(entries.clone()));
         self.task(&node, &entries, super::keywords::Home::Task).map(|(task, _)| Item::Task(task))
     }
+}
+
+/// Returns a role with the variables of its dependencies, which its tasks see too.
+fn with_dependencies(role: &Role, dependencies: &[Block], own_vars: &[Entry]) -> Role {
+    let needed = dependencies.iter().filter_map(|block| block.directives.role.as_ref());
+    Role {
+        name: role.name.clone(),
+        path: role.path.clone(),
+        parents: role.parents.clone(),
+        defaults: variables(needed.clone(), |role| &role.defaults, &role.defaults),
+        vars: variables(needed.clone(), |role| &role.exported, &role.vars),
+        exported: variables(needed, |role| &role.exported, own_vars),
+        ..Role::default()
+    }
+}
+
+/// Returns one kind of variables of several roles, followed by `own`, which take precedence.
+fn variables<'r>(
+    roles: impl Iterator<Item = &'r Arc<Role>>,
+    kind: fn(&Role) -> &[Entry],
+    own: &'r [Entry],
+) -> Vec<Entry> {
+    roles.flat_map(|role| kind(role)).chain(own).cloned().collect()
+}
+
+/// Returns an argument that is true or false.
+fn flag(arguments: &Node, key: &str) -> Option<bool> {
+    match &arguments.get(key)?.value {
+        NodeValue::Bool(flag) => Some(*flag),
+        NodeValue::String(text, _) => crate::inventory::truth(text),
+        _ => None,
+    }
+}
+
+/// Returns the name of a folder for a message.
+fn shown(folder: &Path) -> String {
+    if folder.as_os_str().is_empty() { ".".to_owned() } else { folder.display().to_string() }
 }
 
 /// Returns the last part of a path.

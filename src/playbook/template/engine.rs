@@ -1,10 +1,15 @@
 //! The engine's settings, and the functions of templates.
 
+use std::sync::LazyLock;
+
 use minijinja::value::{Kwargs, Rest, Value, ValueKind};
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, State, UndefinedBehavior};
 
 use super::layout::Layout;
 use super::{changing, checks, comparing, data, filters, methods, native, questions};
+
+/// The engine of all templates but those that set a layout of their own, or include files.
+pub(super) static ENGINE: LazyLock<Environment<'static>> = LazyLock::new(environment);
 
 /// The maximum number of steps of one template; a step is an instruction, or 64 bytes of text.
 ///

@@ -6,7 +6,6 @@ pub(super) mod handover;
 use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeSet, HashMap};
-use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -15,17 +14,19 @@ use minijinja::value::Value;
 
 use super::changing::changing_variable;
 use super::data::{Omit, from_json, is_omit, map};
-use super::fault::{Circumstances, Failure, Sort, Spot, tell, undefined};
+use super::failure::{Failure, Sort};
+use super::fault::{Circumstances, Spot, tell, undefined};
 use super::includes::Shelf;
 use super::layout::Layout;
 use super::lookups::{self, Call};
 use super::native::{self, Filled};
+use super::output::{Capped, OUTPUT};
 use super::plain::Part;
 use super::questions::{self, Question, Questions};
 use super::reading::{self, Reading, is_usual};
 use super::rewriting::Manner;
+use super::scope::{Scope, Variable};
 use super::tokens::{is_template, single_expression};
-use super::{Scope, Variable};
 use crate::inventory::{Entry, Node, NodeValue, Place, Problem};
 use handover::refusal;
 
@@ -39,9 +40,6 @@ type Named<T> = Vec<(String, T)>;
 
 /// The maximum number of variables that one use may render. A play has some hundreds; this stops exponential growth.
 const RENDERINGS: usize = 10_000;
-
-/// The maximum output of one template in bytes: 256 times the largest configuration file that we know of.
-const OUTPUT: usize = 16 << 20;
 
 /// The folder of a template file, and when it is searched for the files that the template includes.
 #[derive(Clone, Debug)]
@@ -371,23 +369,4 @@ fn with_last_line_feeds(mut filled: String, template: &str) -> String {
     let missing = ends(template).saturating_sub(ends(&filled));
     filled.extend(std::iter::repeat_n('\n', missing));
     filled
-}
-
-/// An output buffer that refuses more than [`OUTPUT`] bytes.
-pub(super) struct Capped {
-    bytes: Vec<u8>,
-}
-
-impl io::Write for Capped {
-    fn write(&mut self, buf: &[u8]) -> io::Result<usize> {
-        if self.bytes.len() + buf.len() > OUTPUT {
-            return Err(io::Error::other("the output is too large"));
-        }
-        self.bytes.extend_from_slice(buf);
-        Ok(buf.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
 }

@@ -9,6 +9,7 @@ mod comparing;
 mod data;
 mod engine;
 mod facts;
+mod failure;
 mod fault;
 mod filters;
 mod frame;
@@ -18,14 +19,18 @@ mod lookups;
 mod methods;
 mod missing;
 mod native;
+mod output;
 mod paper;
 mod plain;
+mod plugins;
 mod questions;
 mod reading;
 mod rewriting;
+mod scope;
 mod strange;
 mod tokens;
 mod unrendered;
+mod uses;
 mod yaml;
 
 #[cfg(test)]
@@ -34,7 +39,6 @@ mod tests;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::path::PathBuf;
 
 use minijinja::Environment;
 use minijinja::value::{Value as Raw, ValueKind};
@@ -47,7 +51,8 @@ use self::data::{is_omit, to_json};
 #[cfg(test)]
 pub(crate) use self::facts::is_fact;
 pub(crate) use self::facts::{FactUse, GATHERED};
-use self::fault::{Failure, Sort, Spot};
+use self::failure::{Failure, Sort};
+use self::fault::Spot;
 pub(crate) use self::filters::json_text;
 use self::frame::{Beside, Frame};
 use self::layout::Layout;
@@ -56,55 +61,24 @@ pub(crate) use self::lookups::text_of;
 use self::native::Filled;
 pub(crate) use self::reading::NamesIn;
 use self::rewriting::Manner;
+use self::scope::OnPaper;
+pub use self::scope::{Scope, Variable};
 pub use self::tokens::is_template;
 pub(crate) use self::unrendered::unrendered;
-use crate::ansible::{Ansible, Variables};
+use crate::ansible::Ansible;
 use crate::inventory::{Node, NodeValue, Place, Problem, ScalarStyle, Vault, nearest};
 
 use super::Expression;
 
-/// A variable, either written by the operator or computed.
-#[derive(Clone, Debug)]
-pub enum Variable {
-    /// A value as the operator wrote it; it may hold templates, which are rendered when it is used.
-    Source(Node),
-    /// A registered value, a fact, or a result: data, never a template, whatever it looks like.
-    Data(Value),
-    /// Data that is already in the engine's form.
-    Ready(EngineValue),
-}
-
-/// The variables that a template sees.
-pub trait Scope: Send + Sync {
-    /// Returns the variable with that name.
-    fn get(&self, name: &str) -> Option<Variable>;
-    /// Returns all names.
-    fn names(&self) -> Vec<String>;
-    /// Returns the names among which the one that is nearest to a misspelt name is looked for: "did you mean".
-    fn alike(&self) -> Vec<String> {
-        self.names()
-    }
-    /// Returns the folders in which lookups and templates find files, nearest first: those of the role, the playbook and the task file. Each is
-    /// searched with its `files` or `templates`.
-    fn folders(&self) -> Vec<PathBuf> {
-        Vec::new()
-    }
-    /// Returns the hosts of the inventory that a pattern selects, for the lookup `inventory_hostnames`; `None` if there is no inventory.
-    fn hosts(&self, _pattern: &str) -> Option<Vec<String>> {
-        None
-    }
-    /// Returns the installed ansible-core, which has filters, tests and lookups that quorate does not have.
-    fn ansible(&self) -> Option<&Ansible> {
-        None
-    }
-    /// Returns the variables of a host of the inventory outside plays, for Ansible's own code; `None` if there is no such host.
-    fn of_host(&self, _name: &str) -> Option<Variables> {
-        None
-    }
-    /// Decrypts a text that ansible-vault has encrypted, or says why that is not possible; `None` if vaults are not supported.
-    fn decrypted(&self, _text: &str) -> Option<Result<String, String>> {
-        None
-    }
+/// What kind of text holds a template.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TextKind {
+    /// A value in a playbook or an inventory, where a backslash stands for itself.
+    Value,
+    /// An expression without braces, as in `when:`.
+    Expression,
+    /// The text of a template file, where a backslash escapes.
+    File,
 }
 
 /// Why a lookup failed.
@@ -148,7 +122,7 @@ impl Templates {
     /// Creates an engine with all filters, tests and functions.
     #[must_use]
     pub fn new() -> Self {
-        Self { env: &reading::ENGINE, vault: Vault::default(), ansible: Ansible::default() }
+        Self { env: &engine::ENGINE, vault: Vault::default(), ansible: Ansible::default() }
     }
 
     /// Sets the vault that decrypts the values of [`Templates::value`].
@@ -319,19 +293,31 @@ impl Templates {
         Layout::usual_file(text)
     }
 
-    /// Returns what is wrong with a template, or with `bare` an expression, whatever its variables are.
+    /// The former form of [`Templates::faults_in`]: `bare` means an expression, and `file` a template file.
+    #[must_use]
+    #[deprecated(note = "use `faults_in`")]
+    pub fn faults(&self, text: &str, place: &Place, bare: bool, file: bool) -> Vec<Problem> {
+        let kind = match (bare, file) {
+            (true, _) => TextKind::Expression,
+            (false, true) => TextKind::File,
+            (false, false) => TextKind::Value,
+        };
+        self.faults_in(text, place, kind)
+    }
+
+    /// Returns what is wrong with a template or an expression, whatever its variables are.
     ///
     /// That is its syntax, filters, tests and lookups that do not exist, and, if it uses no variables, anything that fails when it
-    /// is rendered. `file` means that it comes from a template file, where a backslash escapes.
+    /// is rendered.
     #[must_use]
-    pub fn faults(&self, text: &str, place: &Place, bare: bool, file: bool) -> Vec<Problem> {
-        let reading = reading::read(text, bare);
+    pub fn faults_in(&self, text: &str, place: &Place, kind: TextKind) -> Vec<Problem> {
+        let reading = reading::read(text, kind == TextKind::Expression);
         let [of_playbook, of_file] = &reading.is_sound;
-        let is_sound = if file { of_file } else { of_playbook };
+        let is_sound = if kind == TextKind::File { of_file } else { of_playbook };
         if is_sound.get().is_some() {
             return Vec::new();
         }
-        let faults = self.all_faults(text, place, bare, file);
+        let faults = self.all_faults(text, place, kind);
         // What an installed ansible-core has may be missing for the next playbook.
         if faults.is_empty() && !reading.is_foreign {
             is_sound.get_or_init(|| ());
@@ -339,13 +325,14 @@ impl Templates {
         faults
     }
 
-    fn all_faults(&self, text: &str, place: &Place, bare: bool, file: bool) -> Vec<Problem> {
+    fn all_faults(&self, text: &str, place: &Place, kind: TextKind) -> Vec<Problem> {
+        let bare = kind == TextKind::Expression;
         let inner = if bare { tokens::single_expression(text) } else { None }.unwrap_or(0..text.len());
-        let spot = Spot { place, whole: text, offset: inner.start, literal: !bare && !file };
+        let spot = Spot { place, whole: text, offset: inner.start, literal: kind == TextKind::Value };
         let faults = paper::faults(text.get(inner).unwrap_or_default(), spot, bare, &self.ansible);
         // Nothing is read or run before the run, and files may appear later.
         let is_handed_over = || reading::read(text, bare).form(Manner::default()).refused(self.env).is_some();
-        let depends = paper::looks_outside(&tokens::tokens(text, bare)) || is_handed_over();
+        let depends = plugins::looks_outside(&tokens::tokens(text, bare)) || is_handed_over();
         let names = Self::names_in(text, bare);
         let open = || !names.undeclared.is_empty() || !names.guarded.is_empty();
         if !faults.is_empty() || depends || open() {
@@ -353,12 +340,14 @@ impl Templates {
         }
         let scope = OnPaper(&self.ansible);
         let frame = Frame::new(self.env, &scope);
-        let failure = match (bare, file) {
-            (true, _) => expression(&frame, &Expression { place: place.clone(), text: text.to_owned() }).err(),
-            (false, true) => {
+        let failure = match kind {
+            TextKind::Expression => {
+                expression(&frame, &Expression { place: place.clone(), text: text.to_owned() }).err()
+            }
+            TextKind::File => {
                 Layout::from_header(text).ok().and_then(|(_, body)| frame.filled(body, place, false).err())
             }
-            (false, false) => {
+            TextKind::Value => {
                 let value = NodeValue::String(text.to_owned(), ScalarStyle::Quoted);
                 frame.node(&Node::new(place, value)).err()
             }
@@ -409,36 +398,6 @@ impl Templates {
     }
 }
 
-/// A scope without variables, for the checks before a run.
-struct OnPaper<'a>(&'a Ansible);
-
-impl Scope for OnPaper<'_> {
-    fn get(&self, _: &str) -> Option<Variable> {
-        None
-    }
-
-    fn names(&self) -> Vec<String> {
-        Vec::new()
-    }
-
-    fn ansible(&self) -> Option<&Ansible> {
-        Some(self.0)
-    }
-}
-
-/// A scope without anything.
-struct Nothing;
-
-impl Scope for Nothing {
-    fn get(&self, _: &str) -> Option<Variable> {
-        None
-    }
-
-    fn names(&self) -> Vec<String> {
-        Vec::new()
-    }
-}
-
 fn expression(frame: &Frame<'_>, expression: &Expression) -> Result<Raw, Failure> {
     let text = expression.text.as_str();
     // `when: "{{ x }}"` is common enough to be read as `when: x`; the value of `x` is not evaluated again.
@@ -446,7 +405,7 @@ fn expression(frame: &Frame<'_>, expression: &Expression) -> Result<Raw, Failure
     let spot = Spot { place: &expression.place, whole: text, offset: inner.start, literal: false };
     let text = text.get(inner).unwrap_or_default();
     if text.trim().is_empty() {
-        return Err(Failure::new(fault::Sort::Other, Problem::new(&expression.place, "the expression is empty")));
+        return Err(Failure::new(Sort::Other, Problem::new(&expression.place, "the expression is empty")));
     }
     frame.expression(text, spot)
 }

@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use serde_json::{Map, Value as Json};
 
 use super::data::{from_json, to_json};
-use super::fault::Sort;
+use super::failure::Sort;
 use super::lookups::{self, Around, Call, Trouble};
 use super::tokens::{Kind, Token};
 
@@ -125,13 +125,13 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter(
         "_ansible_filter",
         |state: &mut State<'_, '_>, value: &Value, name: &str, more: Rest<Value>, named: Kwargs| {
-            by_ansible(state, (lookups::FILTER, name), value, &more, &named)
+            by_ansible(state, lookups::FILTER, name, value, &more, &named)
         },
     );
     env.add_test(
         "_ansible_test",
         |state: &mut State<'_, '_>, value: &Value, name: &str, more: Rest<Value>, named: Kwargs| {
-            by_ansible(state, (lookups::TEST, name), value, &more, &named).map(|answer| answer.is_true())
+            by_ansible(state, lookups::TEST, name, value, &more, &named).map(|answer| answer.is_true())
         },
     );
     env.add_function("_variable", |state: &mut State<'_, '_>, name: &Value| variable(state, name));
@@ -159,7 +159,8 @@ fn variable(state: &State<'_, '_>, name: &Value) -> Result<Value, Error> {
 /// Applies a filter or test of Ansible: for the frame it is a lookup with the value as its second term.
 fn by_ansible(
     state: &State<'_, '_>,
-    (sort, name): (&str, &str),
+    sort: &str,
+    name: &str,
     value: &Value,
     more: &[Value],
     named: &Kwargs,

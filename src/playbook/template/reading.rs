@@ -13,17 +13,15 @@ use quick_cache::sync::Cache;
 use quick_cache::{Equivalent, Weighter};
 
 use super::changing::changes;
+use super::engine::ENGINE;
 use super::facts::{FactUse, facts};
-use super::frame::Capped;
+use super::output::Capped;
 use super::plain::{self, Part};
 use super::questions::{may_ask, names_files};
 use super::rewriting::{Manner, Rewritten, rewritten};
 use super::strange::Strange;
 use super::tokens::{self, tokens};
-use super::{engine, methods, paper};
-
-/// The engine of all templates but those that set a layout of their own, or include files.
-pub(super) static ENGINE: LazyLock<Environment<'static>> = LazyLock::new(engine::environment);
+use super::{methods, plugins, uses};
 
 /// The names that are variables in every template.
 static BUILT_IN: LazyLock<BTreeSet<String>> =
@@ -104,11 +102,11 @@ pub(super) struct Reading {
 
 /// The names in a text, for the checks before a run.
 pub(crate) struct Names {
-    /// Those that it uses, but does not set or guard.
+    /// The names that the text uses, but does not set or guard.
     pub(crate) undeclared: BTreeSet<String>,
-    /// Those that it guards by `default` or `is defined`.
+    /// The names that the text guards by `default` or `is defined`.
     pub(crate) guarded: BTreeSet<String>,
-    /// Those that it only uses as the value of a `default`, each with the variable that may lack a value: for `b`, the `a` of `a | default(b)`.
+    /// The names that the text only uses as the value of a `default`, each with the variable that may lack a value: for `b`, the `a` of `a | default(b)`.
     pub(crate) spares: BTreeMap<String, String>,
     /// The facts of `setup` that it uses, and the other entries of `ansible_facts` in it.
     pub(crate) facts: Vec<FactUse>,
@@ -130,7 +128,7 @@ impl Deref for NamesIn {
 impl Reading {
     fn new(text: &str, bare: bool) -> Self {
         let cut = tokens(text, bare);
-        let is_foreign = !paper::foreign(&cut).is_empty();
+        let is_foreign = !plugins::foreign(&cut).is_empty();
         let by_truth = if bare { tokens::by_truth(&cut) } else { Vec::new() };
         Self {
             names: owned(tokens::names(&cut)),
@@ -180,7 +178,7 @@ impl Reading {
             let cut = tokens(&self.text, self.bare);
             let guarded = owned(tokens::guarded(&cut));
             let undeclared = self.form(Manner::default()).undeclared().map(|mut used| {
-                used.extend(paper::sliced(&cut).into_iter().map(str::to_owned));
+                used.extend(uses::sliced(&cut).into_iter().map(str::to_owned));
                 // A name may be set in one branch and used after it; only a run can tell whether that works.
                 let mut set = tokens::set_names(&cut);
                 set.extend(methods::OF_MACROS.into_iter().filter(|_| methods::has_macro(&cut)));
@@ -193,7 +191,7 @@ impl Reading {
                 guarded,
                 spares: tokens::spares(&cut).into_iter().map(|(one, of)| (one.to_owned(), of.to_owned())).collect(),
                 facts: facts(&cut),
-                first_uses: paper::first_uses(&cut),
+                first_uses: uses::first_uses(&cut),
             }
         })
     }

@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use super::comparing;
-use super::paper;
+use super::plugins;
 use super::tokens::{Kind, Link, Token, chain, closing, guards, is_keyword, opening};
 
 /// How a template is rewritten.
@@ -148,19 +148,19 @@ pub(super) fn rewritten(text: &str, tokens: &[Token<'_>], manner: Manner) -> Rew
         }
         with_types(tokens, at, &mut edits);
     }
-    for (sort, name, range) in paper::foreign(tokens) {
-        foreign(tokens, (sort, &name, range), &mut edits);
+    for (sort, name, range) in plugins::foreign(tokens) {
+        foreign(tokens, sort, &name, range, &mut edits);
     }
     edits.apply(text)
 }
 
 /// Rewrites a filter or test that only Ansible has: `x | f(1)` becomes `x | _ansible_filter("f", 1)`, and `map('f')` becomes
 /// `map("_ansible_filter", "f")`.
-fn foreign(tokens: &[Token<'_>], (sort, name, range): (paper::Sort, &str, Range<usize>), edits: &mut Edits) {
+fn foreign(tokens: &[Token<'_>], sort: plugins::Sort, name: &str, range: Range<usize>, edits: &mut Edits) {
     let function = match sort {
-        paper::Sort::Filter => "_ansible_filter",
-        paper::Sort::Test => "_ansible_test",
-        paper::Sort::Lookup => return,
+        plugins::Sort::Filter => "_ansible_filter",
+        plugins::Sort::Test => "_ansible_test",
+        plugins::Sort::Lookup => return,
     };
     // A literal is one token, quotes included.
     if let Some(literal) = tokens.iter().find(|token| token.kind == Kind::Text && token.range.contains(&range.start)) {

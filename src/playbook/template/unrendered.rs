@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value};
 
-use super::{Scope, Variable};
+use super::scope::{Scope, Variable};
 use crate::ansible::Variables;
 use crate::inventory::{Node, NodeValue};
 

@@ -10,7 +10,8 @@ use minijinja::value::Value;
 use serde_json::{Map, Value as Json};
 
 use super::super::data::{Omit, from_json, is_omit, to_json};
-use super::super::fault::{Circumstances, Failure, Sort, Spot, undefined};
+use super::super::failure::{Failure, Sort};
+use super::super::fault::{Circumstances, Spot, undefined};
 use super::super::reading::Reading;
 use super::{Frame, Named, Outcome};
 use crate::ansible::{Ansible, Template, Trouble};

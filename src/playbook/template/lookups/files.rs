@@ -23,12 +23,12 @@ pub(super) fn candidates(folders: &[PathBuf], sub: &str, name: &str) -> Vec<Path
 
 /// Finds a file, or says where it was looked for.
 pub(super) fn find(call: &Call<'_>, sub: &str, name: &str) -> Result<PathBuf, Trouble> {
-    let tried = candidates(&call.around.folders(), sub, name);
-    if let Some(found) = tried.iter().find(|path| path.exists()) {
+    let paths = candidates(&call.around.folders(), sub, name);
+    if let Some(found) = paths.iter().find(|path| path.exists()) {
         return Ok(found.clone());
     }
-    let tried: Vec<String> = tried.iter().map(|path| path.display().to_string()).collect();
-    let searched = if tried.is_empty() { String::new() } else { format!("; searched {}", tried.join(" and ")) };
+    let paths: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
+    let searched = if paths.is_empty() { String::new() } else { format!("; searched {}", paths.join(" and ")) };
     Err(format!("could not find `{name}` on this machine{searched}").into())
 }
 
@@ -90,8 +90,8 @@ pub(super) fn fileglob(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
             call.around.folders().iter().flat_map(|folder| [folder.join("files"), folder.clone()]).collect()
         } else {
             let folder = if folder.is_empty() { "/" } else { folder };
-            let tried = candidates(&call.around.folders(), "files", folder);
-            tried.into_iter().find(|path| path.exists()).into_iter().collect::<Vec<_>>()
+            let paths = candidates(&call.around.folders(), "files", folder);
+            paths.into_iter().find(|path| path.exists()).into_iter().collect::<Vec<_>>()
         };
         for folder in folders {
             let files = matching(&folder, pattern)?;

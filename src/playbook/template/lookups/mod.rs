@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Map, Value as Json};
 
-use super::fault::Failure;
+use super::failure::Failure;
 use crate::ansible::Kind;
 use crate::inventory::truth;
 use crate::playbook::patterns::PatternError;

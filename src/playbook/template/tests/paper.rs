@@ -1,10 +1,12 @@
 use super::*;
 use crate::ansible::Ansible;
-use crate::playbook::template::paper::{FILTERS, TESTS};
+use crate::playbook::TextKind;
+use crate::playbook::template::plugins::{FILTERS, TESTS};
 
 fn faults(text: &str, bare: bool) -> Vec<String> {
     let told = |p: &Problem| format!("{p} ({})", p.help.as_deref().unwrap_or_default());
-    Templates::new().faults(text, &place(text), bare, false).iter().map(told).collect()
+    let kind = if bare { TextKind::Expression } else { TextKind::Value };
+    Templates::new().faults_in(text, &place(text), kind).iter().map(told).collect()
 }
 
 #[test]
@@ -30,7 +32,7 @@ fn says_what_only_an_installed_ansible_core_can_render() {
 #[test]
 fn says_how_to_get_the_filters_tests_and_lookups_that_only_ansible_has() {
     let templates = Templates::new().with_ansible(Ansible::of(Some("/no/such/python".into()), Path::new("")));
-    let help = |text: &str| templates.faults(text, &place(text), true, false)[0].help.clone().unwrap();
+    let help = |text: &str| templates.faults_in(text, &place(text), TextKind::Expression)[0].help.clone().unwrap();
     for text in ["a | site_motd", "a is community.general.fqdn_valid", "lookup('community.general.merge_variables', a)"]
     {
         let said = help(text);

@@ -1,0 +1,83 @@
+//! The variables that a template sees.
+
+use std::path::PathBuf;
+
+use serde_json::Value;
+
+use super::data::EngineValue;
+use crate::ansible::{Ansible, Variables};
+use crate::inventory::Node;
+
+/// A variable, either written by the operator or computed.
+#[derive(Clone, Debug)]
+pub enum Variable {
+    /// A value as the operator wrote it; it may hold templates, which are rendered when it is used.
+    Source(Node),
+    /// A registered value, a fact, or a result: data, never a template, whatever it looks like.
+    Data(Value),
+    /// Data that is already in the engine's form.
+    Ready(EngineValue),
+}
+
+/// The variables that a template sees.
+pub trait Scope: Send + Sync {
+    /// Returns the variable with that name.
+    fn get(&self, name: &str) -> Option<Variable>;
+    /// Returns all names.
+    fn names(&self) -> Vec<String>;
+    /// Returns the names among which the one that is nearest to a misspelt name is looked for: "did you mean".
+    fn alike(&self) -> Vec<String> {
+        self.names()
+    }
+    /// Returns the folders in which lookups and templates find files, nearest first: those of the role, the playbook and the task file. Each is
+    /// searched with its `files` or `templates`.
+    fn folders(&self) -> Vec<PathBuf> {
+        Vec::new()
+    }
+    /// Returns the hosts of the inventory that a pattern selects, for the lookup `inventory_hostnames`; `None` if there is no inventory.
+    fn hosts(&self, _pattern: &str) -> Option<Vec<String>> {
+        None
+    }
+    /// Returns the installed ansible-core, which has filters, tests and lookups that quorate does not have.
+    fn ansible(&self) -> Option<&Ansible> {
+        None
+    }
+    /// Returns the variables of a host of the inventory outside plays, for Ansible's own code; `None` if there is no such host.
+    fn of_host(&self, _name: &str) -> Option<Variables> {
+        None
+    }
+    /// Decrypts a text that ansible-vault has encrypted, or says why that is not possible; `None` if vaults are not supported.
+    fn decrypted(&self, _text: &str) -> Option<Result<String, String>> {
+        None
+    }
+}
+
+/// A scope without variables, for the checks before a run.
+pub(super) struct OnPaper<'a>(pub(super) &'a Ansible);
+
+impl Scope for OnPaper<'_> {
+    fn get(&self, _: &str) -> Option<Variable> {
+        None
+    }
+
+    fn names(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    fn ansible(&self) -> Option<&Ansible> {
+        Some(self.0)
+    }
+}
+
+/// A scope without anything.
+pub(super) struct Nothing;
+
+impl Scope for Nothing {
+    fn get(&self, _: &str) -> Option<Variable> {
+        None
+    }
+
+    fn names(&self) -> Vec<String> {
+        Vec::new()
+    }
+}
