@@ -7,10 +7,12 @@ use parking_lot::{Mutex, MutexGuard};
 use serde_json::{Map, Value, json};
 
 use super::arguments::{Connection, Output};
-use super::console;
 use super::exit::{DETACHED, Exit};
-use super::running::{self, OneTask, Passwords, Reasons};
+use super::passwords::{self, Passwords};
+use super::prepare::OneTask;
 use super::signals::Signals;
+use super::sinks::{Reasons, Sinks};
+use super::{console, runtime};
 use crate::events::{Event, Fault, Kind, Sink, SinkError, Status};
 use crate::inventory::Source;
 use crate::modules::NOT_ASKED;
@@ -125,28 +127,22 @@ impl Sink for Answers {
 pub(super) fn asked(
     play: &Arc<Source>,
     what: &str,
-    (connection, output): (&Connection, &Output),
-    passwords: impl FnOnce(Passwords) -> Result<Passwords, Exit>,
+    connection: &Connection,
+    output: &Output,
+    add_passwords: impl FnOnce(Passwords) -> Result<Passwords, Exit>,
 ) -> Result<Asked, Exit> {
-    let OneTask { run, state, connector, .. } = OneTask::new(play, what, (connection, output), |options| {
+    let OneTask { run, state, connector, .. } = OneTask::new(play, what, connection, output, |options| {
         options.check = true;
         options.may_lack_variables = true;
     })?;
     for warning in run.warnings() {
         console::say(&format!("[WARNING]: {}", escaped_line(warning)));
     }
-    let passwords = passwords(running::passwords(connection)?)?;
+    let passwords = add_passwords(passwords::read(connection)?)?;
     let answers = Answers::default();
     let interrupt = Signals::default().caught()?;
-    let exit = running::perform(
-        &run,
-        &state,
-        &connector,
-        passwords,
-        interrupt,
-        (Box::new(answers.clone()), Vec::new()),
-        Reasons::OnStandardError,
-    );
+    let sinks = Sinks { vital: Box::new(answers.clone()), readers: Vec::new(), reasons: Reasons::OnStandardError };
+    let exit = runtime::perform(&run, &state, &connector, passwords, interrupt, sinks);
     let mut asked = std::mem::take(&mut *answers.asked());
     asked.exit = Some(exit);
     Ok(asked)
@@ -160,7 +156,7 @@ pub(super) fn json_lines(rows: impl IntoIterator<Item = Value>) -> String {
 /// Checks that a run ID is complete: hosts know runs only by their full IDs.
 pub(super) fn whole_id(given: &str, told_by: &str) -> Result<String, Exit> {
     let wrong = format!("`{given}` is not a run ID, which has 26 characters: {told_by}");
-    ulid::Ulid::from_string(given).map(|id| id.to_string()).map_err(|_| running::refuse(Fault::Input, &wrong))
+    ulid::Ulid::from_string(given).map(|id| id.to_string()).map_err(|_| console::refuse(Fault::Input, &wrong))
 }
 
 /// Returns a play with one task that runs as root, because its files on the hosts belong to root. JSON is YAML.

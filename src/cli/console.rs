@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::exit::Exit;
 use crate::events::Fault;
+use crate::report::escaped;
 
 /// Maximum time to wait for the reader of a line, which is also how long a run waits at its end for the readers of its output.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -101,4 +102,10 @@ pub(super) fn say(text: &str) {
 /// Whether standard error is a terminal.
 pub(super) fn error_is_terminal() -> bool {
     stderr().is_terminal()
+}
+
+/// Prints an error of a few lines at most, and returns the exit code.
+pub(super) fn refuse(fault: Fault, text: &str) -> Exit {
+    say(&format!("error: {}", escaped(text)));
+    fault.into()
 }

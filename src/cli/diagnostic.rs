@@ -26,21 +26,21 @@ pub(super) fn refuse(problems: &[Problem]) -> Exit {
 pub(super) fn warn(doubts: &[Problem]) {
     if !doubts.is_empty() {
         let style = Style::for_terminal(console::error_is_terminal());
-        console::say(&all(doubts, (Level::WARNING, "; the task will fail if it runs"), style));
+        console::say(&all(doubts, Level::WARNING, "; the task will fail if it runs", style));
     }
 }
 
 /// Returns the problems as text.
 pub(super) fn shown(problems: &[Problem], style: Style) -> String {
-    all(problems, (Level::ERROR, ""), style)
+    all(problems, Level::ERROR, "", style)
 }
 
 /// Returns the problems as text, with this level and this end of each message.
-fn all(problems: &[Problem], (level, end): (Level<'static>, &str), style: Style) -> String {
+fn all(problems: &[Problem], level: Level<'static>, end: &str, style: Style) -> String {
     let renderer = if style.colour { Renderer::styled() } else { Renderer::plain() }.decor_style(DecorStyle::Ascii);
     let alike = alike(problems);
     let mut text: Vec<String> =
-        alike.iter().take(MOST).map(|(first, more)| one(first, more, (&level, end), &renderer)).collect();
+        alike.iter().take(MOST).map(|(first, more)| one(first, more, &level, end, &renderer)).collect();
     if alike.len() > MOST {
         let word = if end.is_empty() { "error" } else { "warning" };
         text.push(format!("{word}: {} more problems", alike.len() - MOST));
@@ -67,7 +67,7 @@ fn alike(problems: &[Problem]) -> Vec<(&Problem, Vec<&Place>)> {
     all
 }
 
-fn one(problem: &Problem, more: &[&Place], (level, end): (&Level<'static>, &str), renderer: &Renderer) -> String {
+fn one(problem: &Problem, more: &[&Place], level: &Level<'static>, end: &str, renderer: &Renderer) -> String {
     let excerpt = Excerpt::of(&problem.place);
     let mut group = level
         .clone()

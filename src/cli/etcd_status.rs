@@ -10,7 +10,7 @@ use super::answers::{self, Answer, Asked};
 use super::arguments::{Cluster, Status as Arguments};
 use super::console;
 use super::exit::Exit;
-use super::running::Passwords;
+use super::passwords::Passwords;
 use crate::events::Fault;
 use crate::inventory::Source;
 use crate::report::escaped_line;
@@ -135,7 +135,7 @@ fn asked(arguments: &Arguments) -> Result<Asked, Exit> {
     let text = format!("- hosts: {pattern}\n  gather_facts: false\n  tasks:\n    - etcd_facts:\n");
     let play = Source::new("<command line>", text);
     let login = |passwords: Passwords| passwords.with_etcd(&arguments.login);
-    answers::asked(&play, "etcd status", (connection, output), login)
+    answers::asked(&play, "etcd status", connection, output, login)
 }
 
 /// Prints the rows; a member that is not known to be healthy is exit 11. If the quorum is not known to hold, the exit code is 4 if members

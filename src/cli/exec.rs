@@ -5,8 +5,10 @@ use std::sync::Arc;
 
 use super::arguments::Exec as Arguments;
 use super::exit::Exit;
-use super::running::{self, OneTask, Reasons};
+use super::prepare::OneTask;
 use super::signals::Signals;
+use super::sinks::{self, Reasons, Sinks};
+use super::{passwords, runtime};
 use crate::inventory::Source;
 use crate::report::{Folded, Style};
 
@@ -16,37 +18,28 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
 }
 
 fn prepared(arguments: &Arguments) -> Result<Exit, Exit> {
-    let (connection, output) = (&arguments.connection, &arguments.output);
+    let Arguments { connection, output, .. } = arguments;
     let OneTask { run, state, id, connector } =
-        OneTask::new(&play(arguments), "exec", (connection, output), |options| options.check = arguments.check)?;
-    let passwords = running::passwords(connection)?.with_etcd(&arguments.login)?;
-    let (journal, _) = running::journal(&state, &id, output)?;
+        OneTask::new(&play(arguments), "exec", connection, output, |options| options.check = arguments.check)?;
+    let passwords = passwords::read(connection)?.with_etcd(&arguments.login)?;
+    let (journal, _) = sinks::journal(&state, &id, output)?;
     let style = Style::for_terminal(stdout().is_terminal());
     let folded = |_| {
         let folded = Folded::new(stdout(), style).naming_all(output.verbose > 0);
         Box::new(if stdout().is_terminal() { folded.counting() } else { folded }) as _
     };
-    let readers = running::reader(output, running::head(&journal), folded);
+    let readers = sinks::reader(output, sinks::head(&journal), folded);
     let interrupt = Signals::default().caught()?;
-    Ok(running::perform(
-        &run,
-        &state,
-        &connector,
-        passwords,
-        interrupt,
-        (Box::new(journal), readers),
-        Reasons::OnStandardError,
-    ))
+    let sinks = Sinks { vital: Box::new(journal), readers, reasons: Reasons::OnStandardError };
+    Ok(runtime::perform(&run, &state, &connector, passwords, interrupt, sinks))
 }
 
 /// Returns the play as text. JSON is YAML; `!unsafe` keeps every word as it was typed, including braces.
 fn play(arguments: &Arguments) -> Arc<Source> {
-    let quoted = |text: &str| serde_json::Value::from(text).to_string();
-    let literal = |text: &String| format!("!unsafe {}", quoted(text));
     let task = if arguments.shell {
         format!("shell: {{ cmd: !unsafe {} }}", quoted(&arguments.command.join(" ")))
     } else {
-        let words: Vec<String> = arguments.command.iter().map(literal).collect();
+        let words: Vec<String> = arguments.command.iter().map(|word| format!("!unsafe {}", quoted(word))).collect();
         format!("command: {{ argv: [ {} ], expand_argument_vars: false }}", words.join(", "))
     };
     let name = quoted(&arguments.command.join(" "));
@@ -60,9 +53,8 @@ fn play(arguments: &Arguments) -> Arc<Source> {
 
 /// Returns the play that calls a module. Its arguments are read like those on the line of a task, with their templates.
 fn module_play(arguments: &Arguments) -> Arc<Source> {
-    let quoted = |text: &str| serde_json::Value::from(text).to_string();
-    let (module, given) = (arguments.module.as_deref().unwrap_or("command"), arguments.arguments.as_deref());
-    let given = given.unwrap_or_default().trim();
+    let module = arguments.module.as_deref().unwrap_or("command");
+    let given = arguments.arguments.as_deref().unwrap_or_default().trim();
     let is_mapping = serde_json::from_str::<serde_json::Value>(given).is_ok_and(|value| value.is_object());
     let given = if is_mapping { given.to_owned() } else { quoted(given) };
     let given = if given == "\"\"" { String::new() } else { given };
@@ -72,6 +64,11 @@ fn module_play(arguments: &Arguments) -> Arc<Source> {
         quoted(module)
     );
     Source::new("<command line>", play)
+}
+
+/// Returns a text as a string of JSON.
+fn quoted(text: &str) -> String {
+    serde_json::Value::from(text).to_string()
 }
 
 #[cfg(test)]

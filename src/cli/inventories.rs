@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 
 use super::arguments::Connection;
 use super::exit::Exit;
-use super::running::{self, Loaded};
+use super::inputs::{self, Loaded};
 use crate::inventory::Inventory;
 
 /// The folder of the last playbook, and the inventory with the variables beside it.
@@ -22,11 +22,11 @@ impl Inventories {
         let loaded = match known {
             Some(known) => known,
             None => {
-                let loaded = Arc::new(running::load(connection, Some(playbook_dir))?);
+                let loaded = Arc::new(inputs::load(connection, Some(playbook_dir))?);
                 *self.0.lock() = Some((playbook_dir.to_path_buf(), Arc::clone(&loaded)));
                 loaded
             }
         };
-        running::checked((*loaded).clone())
+        inputs::checked((*loaded).clone())
     }
 }

@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 
 use crate::ansible::Ansible;
 use crate::inventory::python::{self, Json};
-use crate::inventory::{Inventory, InventoryError, Limit, PatternError, UnknownNames, Vars, Vault, Warning, nearest};
+use crate::inventory::{
+    Inventory, InventoryError, Limit, PatternError, Sources, UnknownNames, Vars, Vault, Warning, nearest,
+};
 
 /// Variables that Ansible sets itself for every host, and therefore does not list (ansible-core 2.21, `constants.py: INTERNAL_STATIC_VARS`).
 const INTERNAL: [&str; 33] = [
@@ -138,7 +140,8 @@ pub fn inventory_with(
     }
     let playbook_dir = options.playbook_dir.as_deref().unwrap_or(Path::new("."));
     let ansible = Ansible::of(std::env::var_os("QUORATE_ANSIBLE_PYTHON").map(PathBuf::from), playbook_dir);
-    let (inventory, mut warnings) = Inventory::load_through(&options.sources, Some(playbook_dir), vault, &ansible)?;
+    let sources = Sources { paths: &options.sources, playbook_dir: Some(playbook_dir), vault: vault.clone(), ansible };
+    let (inventory, mut warnings) = Inventory::from_sources(&sources)?;
     let view = View { inventory: &inventory, options, vault };
     let text = match &options.show {
         Show::List => {

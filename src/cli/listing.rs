@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::arguments::{Part, Run as Arguments};
-use super::settings::Defaults;
+use super::defaults::Defaults;
 use crate::engine::{Run, Tags};
 use crate::inventory::Node;
 use crate::playbook::{Item, Play, Role, Task};
@@ -53,7 +53,7 @@ fn chosen<'p>(play: &'p Play, wanted: &Tags, list_tags: bool) -> Vec<Chosen<'p>>
     let inherited: BTreeSet<&str> = play.directives.tags.iter().map(String::as_str).collect();
     let mut found = Vec::new();
     for items in [&play.pre_tasks, &play.tasks, &play.post_tasks] {
-        collect(items, (&inherited, None), &mut found);
+        collect(items, &inherited, None, &mut found);
     }
     let never_too = list_tags && wanted.only.is_empty();
     found.retain(|(_, tags, _)| {
@@ -62,11 +62,7 @@ fn chosen<'p>(play: &'p Play, wanted: &Tags, list_tags: bool) -> Vec<Chosen<'p>>
     found
 }
 
-fn collect<'p>(
-    items: &'p [Item],
-    (inherited, role): (&BTreeSet<&'p str>, Option<&'p Role>),
-    found: &mut Vec<Chosen<'p>>,
-) {
+fn collect<'p>(items: &'p [Item], inherited: &BTreeSet<&'p str>, role: Option<&'p Role>, found: &mut Vec<Chosen<'p>>) {
     for item in items {
         let directives = match item {
             Item::Task(task) => &task.directives,
@@ -79,7 +75,7 @@ fn collect<'p>(
             Item::Task(task) => found.push((task, tags, role)),
             Item::Block(block) => {
                 for part in [&block.block, &block.rescue, &block.always] {
-                    collect(part, (&tags, role), found);
+                    collect(part, &tags, role, found);
                 }
             }
         }

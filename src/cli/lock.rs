@@ -6,9 +6,10 @@ use serde_json::{Map, Value, json};
 use super::answers::{self, Answer, Asked};
 use super::arguments::{Cluster, LockBreak};
 use super::exit::Exit;
-use super::running;
-use super::running::{OneTask, Reasons};
+use super::prepare::OneTask;
 use super::signals::Signals;
+use super::sinks::{self, Reasons, Sinks};
+use super::{passwords, runtime};
 use crate::events::Fault;
 use crate::report::{Look, Terminal, escaped_line};
 
@@ -19,7 +20,7 @@ type Row = (String, Map<String, Value>);
 pub(super) fn show(cluster: &Cluster) -> Exit {
     let Cluster { group, connection, output } = cluster;
     let play = answers::as_root(group, &json!({ "quorate_lock": {} }));
-    let asked = answers::asked(&play, "lock show", (connection, output), Ok);
+    let asked = answers::asked(&play, "lock show", connection, output, Ok);
     asked.map_or_else(|exit| exit, |asked| answer(&asked, output.json))
 }
 
@@ -31,40 +32,36 @@ fn row(answer: &Answer) -> Row {
 
 /// `quorate lock break`: an ordinary run with its own journal.
 pub(super) fn r#break(arguments: &LockBreak) -> Exit {
-    let broken = || {
-        let LockBreak { run, reason, cluster: Cluster { group, connection, output } } = arguments;
-        let run = answers::whole_id(run, "`quorate lock show` shows the run that holds the lock")?;
-        let text = answers::as_root(group, &json!({ "quorate_lock": { "break_run": run, "reason": reason } }));
-        let OneTask { run, state, id, connector } = OneTask::new(&text, "lock break", (connection, output), |_| {})?;
-        let passwords = running::passwords(connection)?;
-        let (journal, path) = running::journal(&state, &id, output)?;
-        let people = |head| Box::new(Terminal::on_stdout(Look::of_stdout(output.verbose, Some(path), head))) as _;
-        let readers = running::reader(output, running::head(&journal), people);
-        let interrupt = Signals::default().caught()?;
-        Ok(running::perform(
-            &run,
-            &state,
-            &connector,
-            passwords,
-            interrupt,
-            (Box::new(journal), readers),
-            Reasons::OnStandardError,
-        ))
-    };
-    broken().unwrap_or_else(|exit| exit)
+    break_lock(arguments).unwrap_or_else(|exit| exit)
+}
+
+fn break_lock(arguments: &LockBreak) -> Result<Exit, Exit> {
+    let LockBreak { run, reason, cluster: Cluster { group, connection, output } } = arguments;
+    let run = answers::whole_id(run, "`quorate lock show` shows the run that holds the lock")?;
+    let text = answers::as_root(group, &json!({ "quorate_lock": { "break_run": run, "reason": reason } }));
+    let OneTask { run, state, id, connector } = OneTask::new(&text, "lock break", connection, output, |_| {})?;
+    let passwords = passwords::read(connection)?;
+    let (journal, path) = sinks::journal(&state, &id, output)?;
+    let people = |head| Box::new(Terminal::on_stdout(Look::of_stdout(output.verbose, Some(path), head))) as _;
+    let readers = sinks::reader(output, sinks::head(&journal), people);
+    let interrupt = Signals::default().caught()?;
+    let sinks = Sinks { vital: Box::new(journal), readers, reasons: Reasons::OnStandardError };
+    Ok(runtime::perform(&run, &state, &connector, passwords, interrupt, sinks))
 }
 
 /// Prints the rows; a host that did not answer is exit 4, since nothing is known about its lock.
 fn answer(asked: &Asked, json: bool) -> Exit {
     let rows: Vec<Row> = asked.answers.iter().map(row).collect();
-    let line = |(host, row): &Row| {
-        let mut line = Map::from_iter([("host".to_owned(), Value::from(host.as_str()))]);
-        line.extend(row.clone());
-        Value::Object(line)
-    };
-    let text = if json { answers::json_lines(rows.iter().map(line)) } else { as_table(&rows) };
+    let text = if json { answers::json_lines(rows.iter().map(as_json)) } else { as_table(&rows) };
     let silent = rows.iter().any(|(_, row)| !row.contains_key("held"));
     asked.answer(&text, || if silent { Fault::Unreachable.into() } else { Exit::DONE })
+}
+
+fn as_json(row: &Row) -> Value {
+    let (host, lock) = row;
+    let mut line = Map::from_iter([("host".to_owned(), Value::from(host.as_str()))]);
+    line.extend(lock.clone());
+    Value::Object(line)
 }
 
 fn as_table(rows: &[Row]) -> String {

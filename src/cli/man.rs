@@ -5,14 +5,14 @@ use std::path::Path;
 use clap::CommandFactory as _;
 
 use super::arguments::Cli;
+use super::console;
 use super::exit::Exit;
-use super::running;
 use crate::events::Fault;
 
 /// Writes a page for the program and one for each of its commands.
 pub(super) fn run(folder: &Path) -> Exit {
     match clap_mangen::generate_to(Cli::command(), folder) {
         Ok(()) => Exit::DONE,
-        Err(error) => running::refuse(Fault::Disk, &format!("{}: {error}", folder.display())),
+        Err(error) => console::refuse(Fault::Disk, &format!("{}: {error}", folder.display())),
     }
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 
 use super::exit::Exit;
-use super::{running, written};
+use super::{console, written};
 use crate::events::{Event, Kind, State};
 use crate::journal::{Journal, JournalError, StateDir};
 use crate::report::Metrics;
@@ -23,7 +23,7 @@ struct Manifest {
 pub(super) fn write(state_dir: Option<&Path>, path: &Path) -> Exit {
     match all(state_dir) {
         Ok(metrics) => written::file(path, &metrics.to_string()),
-        Err(error) => running::refuse(error.fault(), &error.to_string()),
+        Err(error) => console::refuse(error.fault(), &error.to_string()),
     }
 }
 

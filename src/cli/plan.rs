@@ -19,7 +19,7 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
 
 fn planned(arguments: &Arguments) -> Result<Exit, Exit> {
     let Arguments { playbook, connection, output, part, login } = arguments;
-    let prepared = Prepared::new(connection, output, part, (playbook, true, None), |options| {
+    let prepared = Prepared::new(connection, output, part, playbook, true, None, |options| {
         "plan".clone_into(&mut options.command);
         options.check = true;
         options.diff = true;

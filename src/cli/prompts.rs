@@ -4,8 +4,8 @@ use std::io::{IsTerminal as _, Write as _, stdin};
 
 use secrecy::ExposeSecret as _;
 
+use super::console::refuse;
 use super::exit::Exit;
-use super::running::refuse;
 use super::secret;
 use crate::events::Fault;
 use crate::inventory::{Entry, Node, NodeValue, ScalarStyle};

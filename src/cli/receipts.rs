@@ -19,20 +19,21 @@ type Row = (String, Result<Map<String, Value>, String>);
 
 /// Asks the hosts and shows their receipts.
 pub(super) fn run(arguments: &Receipts) -> Exit {
-    let told = || {
-        let Receipts { run: wanted, cluster: Cluster { group, connection, output } } = arguments;
-        let known = "`quorate receipts` without --run shows the runs that the hosts know";
-        let wanted = wanted.as_deref().map(|run| answers::whole_id(run, known)).transpose()?;
-        let play = answers::as_root(group, &json!({ "quorate_receipts": {} }));
-        let asked = answers::asked(&play, "receipts", (connection, output), Ok)?;
-        let text = if output.json {
-            as_json(&asked.answers)
-        } else {
-            as_text(&asked.answers.iter().map(row).collect::<Vec<_>>(), wanted.as_deref())
-        };
-        Ok(asked.answer(&text, || if asked.some_silent() { Fault::Unreachable.into() } else { Exit::DONE }))
+    show(arguments).unwrap_or_else(|exit| exit)
+}
+
+fn show(arguments: &Receipts) -> Result<Exit, Exit> {
+    let Receipts { run: wanted, cluster: Cluster { group, connection, output } } = arguments;
+    let known = "`quorate receipts` without --run shows the runs that the hosts know";
+    let wanted = wanted.as_deref().map(|run| answers::whole_id(run, known)).transpose()?;
+    let play = answers::as_root(group, &json!({ "quorate_receipts": {} }));
+    let asked = answers::asked(&play, "receipts", connection, output, Ok)?;
+    let text = if output.json {
+        as_json(&asked.answers)
+    } else {
+        as_text(&asked.answers.iter().map(row).collect::<Vec<_>>(), wanted.as_deref())
     };
-    told().unwrap_or_else(|exit| exit)
+    Ok(asked.answer(&text, || if asked.some_silent() { Fault::Unreachable.into() } else { Exit::DONE }))
 }
 
 fn row(answer: &Answer) -> Row {
@@ -41,13 +42,14 @@ fn row(answer: &Answer) -> Row {
 
 /// Returns one line per host, with the receipts of all runs.
 fn as_json(asked: &[Answer]) -> String {
-    let line = |answer: &Answer| {
-        let mut line = Map::from_iter([("host".to_owned(), Value::from(answer.host.as_str()))]);
-        let note = || Map::from_iter([("note".to_owned(), Value::from(answer.why_not()))]);
-        line.extend(answer.good().cloned().unwrap_or_else(note));
-        Value::Object(line)
-    };
-    answers::json_lines(asked.iter().map(line))
+    answers::json_lines(asked.iter().map(json_line))
+}
+
+fn json_line(answer: &Answer) -> Value {
+    let mut line = Map::from_iter([("host".to_owned(), Value::from(answer.host.as_str()))]);
+    let note = || Map::from_iter([("note".to_owned(), Value::from(answer.why_not()))]);
+    line.extend(answer.good().cloned().unwrap_or_else(note));
+    Value::Object(line)
 }
 
 fn receipts((_, told): &Row) -> &[Value] {

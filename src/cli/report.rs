@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::arguments::{Format, Report as Arguments};
 use super::exit::Exit;
-use super::{console, plan, running, written};
+use super::{console, plan, written};
 use crate::events::{Fault, Sink, SinkError, State};
 use crate::journal::{Journal, JournalError, Reading, StateDir};
 use crate::report::{Folded, Head, JsonLines, Look, Plan, Short, Style, Terminal, escaped_line, junit, page};
@@ -16,7 +16,7 @@ const NAMED: usize = 10;
 /// Shows the run.
 pub(super) fn run(arguments: &Arguments) -> Exit {
     if arguments.short || arguments.html.is_some() || arguments.junit.is_some() {
-        return summarized(arguments).unwrap_or_else(|error| running::refuse(error.fault(), &error.to_string()));
+        return summarized(arguments).unwrap_or_else(|error| console::refuse(error.fault(), &error.to_string()));
     }
     match shown(arguments) {
         Ok((text, reading)) => {
@@ -24,7 +24,7 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
             complain(&reading);
             if told == Exit::DONE && !reading.is_sound() { Fault::Disk.into() } else { told }
         }
-        Err(error) => running::refuse(error.fault(), &error.to_string()),
+        Err(error) => console::refuse(error.fault(), &error.to_string()),
     }
 }
 
@@ -39,7 +39,7 @@ fn shown(arguments: &Arguments) -> Result<(Vec<u8>, Reading), JournalError> {
             let goes_on = Journal::is_being_written(&state, &id).unwrap_or(false);
             let reading = Journal::read(&state, &id)?;
             // Writing to memory cannot fail.
-            let _ = as_people_read((&state, &id), &reading, goes_on, arguments.verbose, &mut out);
+            let _ = as_people_read(&state, &id, &reading, goes_on, arguments.verbose, &mut out);
             reading
         }
     };
@@ -69,7 +69,7 @@ fn summarized(arguments: &Arguments) -> Result<Exit, JournalError> {
 fn file(path: &Path, text: Result<String, String>) -> Exit {
     match text {
         Ok(text) => written::file(path, &text),
-        Err(error) => running::refuse(Fault::Bug, &error),
+        Err(error) => console::refuse(Fault::Bug, &error),
     }
 }
 
@@ -83,7 +83,8 @@ fn as_json(state: &StateDir, id: &str, out: &mut Vec<u8>) -> Result<Reading, Jou
 
 /// Writes the output for people of the run's command. `exec` and `plan` print their result at their end, so unfinished ones are shown like `run`.
 fn as_people_read(
-    (state, id): (&StateDir, &str),
+    state: &StateDir,
+    id: &str,
     reading: &Reading,
     goes_on: bool,
     verbosity: u8,

@@ -9,7 +9,7 @@ use super::arguments::Resume as Arguments;
 use super::exit::Exit;
 use super::run::{self, Resumed};
 use super::window::{self, Window};
-use super::{console, running, settings};
+use super::{console, settings};
 use crate::events::{Fault, Standing};
 use crate::journal::{Journal, JournalError, StateDir};
 use crate::report::escaped_line;
@@ -27,7 +27,7 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
 }
 
 fn resumed(arguments: &Arguments) -> Result<Exit, Exit> {
-    let fault = |error: JournalError| running::refuse(error.fault(), &error.to_string());
+    let fault = |error: JournalError| console::refuse(error.fault(), &error.to_string());
     let state = StateDir::from_environment(arguments.state_dir.as_deref()).map_err(fault)?;
     let meant = match &arguments.run {
         Some(name) => past::named(&state, name).map(Some),
@@ -43,10 +43,10 @@ fn resumed(arguments: &Arguments) -> Result<Exit, Exit> {
     let Past { id, state: folded, .. } = &past;
     if folded.command != "run" || folded.check {
         let what = if folded.command == "run" { "a check run" } else { "not a run of a playbook" };
-        return Err(running::refuse(Fault::Input, &format!("run {id} is {what}: nothing to resume")));
+        return Err(console::refuse(Fault::Input, &format!("run {id} is {what}: nothing to resume")));
     }
     if Journal::is_being_written(&state, id).map_err(fault)? {
-        return Err(running::refuse(Fault::Locked, &format!("run {id} is still running; wait until it ends")));
+        return Err(console::refuse(Fault::Locked, &format!("run {id} is still running; wait until it ends")));
     }
     if past.is_done() {
         console::say(&format!("run {id} is done; nothing is left to do"));
@@ -58,17 +58,17 @@ fn resumed(arguments: &Arguments) -> Result<Exit, Exit> {
 /// Repeats the run's command from the first unfinished playbook on.
 fn gone_on_with(mut past: Past, state: &StateDir, arguments: &Arguments) -> Result<Exit, Exit> {
     let (first, said, owed) = (past.first_left(), told(&past), past.owed(state));
-    let owed = owed.map_err(|error| running::refuse(error.fault(), &error.to_string()))?;
+    let owed = owed.map_err(|error| console::refuse(error.fault(), &error.to_string()))?;
     let Past { id, state: folded, asked, .. } = &mut past;
     let (words, folder) = folded.invoked.clone().filter(|(words, _)| !words.is_empty()).ok_or_else(|| {
         let why = format!(
             "the journal of run {id} does not contain its command; run its playbook, {}, again",
             folded.playbook
         );
-        running::refuse(Fault::Input, &why)
+        console::refuse(Fault::Input, &why)
     })?;
     let gone = |error: std::io::Error| {
-        running::refuse(
+        console::refuse(
             Fault::Input,
             &format!("run {id} was started in {folder}, which its relative paths need: {error}"),
         )
@@ -79,7 +79,7 @@ fn gone_on_with(mut past: Past, state: &StateDir, arguments: &Arguments) -> Resu
         let why = format!(
             "run {id} had keys or passwords that only the service of job {job} has\n  help: `quorate job start {job}` runs the whole job again; every host is checked first"
         );
-        return Err(running::refuse(Fault::Input, &why));
+        return Err(console::refuse(Fault::Input, &why));
     }
     // Paths given to this command are relative to the current folder.
     let here = std::path::absolute(state.path()).unwrap_or_else(|_| state.path().to_path_buf());
@@ -89,14 +89,14 @@ fn gone_on_with(mut past: Past, state: &StateDir, arguments: &Arguments) -> Resu
             "run {id} was started with arguments that this version of quorate does not accept: {}",
             words.join(" ")
         );
-        return Err(running::refuse(Fault::Input, &why));
+        return Err(console::refuse(Fault::Input, &why));
     };
     settings::apply(&mut asked.connection)?;
     // The original time limit has passed, or would now mean another day.
     if let (Some(Window { said, .. }), None, false) = (&asked.part.until, &arguments.until, arguments.no_until) {
-        return Err(running::refuse(Fault::Input, &no_window(id, said)));
+        return Err(console::refuse(Fault::Input, &no_window(id, said)));
     }
-    let words = window::given_anew(&words, arguments.until.as_ref());
+    let words = window::with_window(&words, arguments.until.as_ref());
     asked.part.until.clone_from(&arguments.until);
     asked.output.json = arguments.json;
     asked.output.verbose = arguments.verbose;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::console;
-use super::settings::Defaults;
+use super::defaults::Defaults;
 use crate::report::{Brief, escaped_line};
 
 /// Writes the file of a playbook, if it is wanted and a host failed, and shows how to use it.

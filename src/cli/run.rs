@@ -5,22 +5,22 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::arguments::{Connection, EtcdLogin, Output, Part, Run as Arguments};
+use super::defaults::Defaults;
 use super::exit::Exit;
 use super::inventories::Inventories;
-use super::running::Reasons;
-use super::settings::Defaults;
 use super::signals::Signals;
-use super::{abreast, console, diagnostic, listing, prompts, retry, running};
-use crate::ansible::Ansible;
+use super::sinks::{self, Reasons, Sinks};
+use super::{abreast, console, diagnostic, inputs, listing, passwords, prepare, prompts, retry, runtime};
 use crate::engine::{Gathering, Options, Run};
 use crate::events::{Fault, Owed, Sink};
 use crate::inventory::{Entry, Node, NodeValue, Place, ScalarStyle, Source};
 use crate::journal::StateDir;
+use crate::playbook::Search;
 use crate::report::{Brief, Head, Look, Terminal};
 
 /// Number of attempts to connect: 15 s of waiting in all, so that a restarting sshd or a short network failure does not end a rolling play.
 /// A question (`exec`, `etcd status`) can simply be asked again.
-const CONNECT_TRIES: u32 = 5;
+const CONNECT_ATTEMPTS: u32 = 5;
 
 /// The earlier run that is being resumed.
 pub(super) struct Resumed<'a> {
@@ -84,7 +84,7 @@ pub(super) fn all(arguments: &Arguments, first: usize, resumed: Option<&Resumed<
 /// Checks a playbook before its run.
 fn prepared<'a>(arguments: &'a Arguments, path: &Path, row: &Row<'_>) -> Result<Prepared<'a>, Exit> {
     let asks = !listing::is_asked_for(arguments);
-    Prepared::new(&arguments.connection, &arguments.output, &arguments.part, (path, asks, row.inventories), |options| {
+    Prepared::new(&arguments.connection, &arguments.output, &arguments.part, path, asks, row.inventories, |options| {
         options.check = arguments.check;
         options.diff = arguments.diff || arguments.connection.defaults.diff;
         options.start_at.clone_from(&arguments.start_at_task);
@@ -108,7 +108,7 @@ fn one(arguments: &Arguments, path: &Path, row: &mut Row<'_>, signals: &Signals)
     let output = &arguments.output;
     let mut prepared = prepared(arguments, path, row)?;
     if arguments.step && !stdin().is_terminal() {
-        return Err(running::refuse(
+        return Err(console::refuse(
             Fault::Input,
             "--step asks before each task, but standard input is not a terminal",
         ));
@@ -151,23 +151,25 @@ impl<'a> Prepared<'a> {
         connection: &'a Connection,
         output: &Output,
         part: &Part,
-        (path, asks, inventories): (&Path, bool, Option<&Inventories>),
+        path: &Path,
+        asks: bool,
+        inventories: Option<&Inventories>,
         set: impl FnOnce(&mut Options),
     ) -> Result<Self, Exit> {
-        let extra = running::extra_vars(connection)?;
-        let text = running::source(path, &connection.vault.vault)?;
-        let ansible = running::ansible(connection, path);
-        let mut playbook = running::playbook(&text, connection, &ansible)?;
+        let extra = inputs::extra_vars(connection)?;
+        let text = inputs::source(path, &connection.vault.vault)?;
+        let search = inputs::search(connection, path, &text, extra);
+        let mut playbook = inputs::playbook(&text, connection, &search);
         let asks = asks && playbook.faults.is_empty();
-        prompts::answer(&mut playbook, &extra, asks)?;
-        let (state, id) = running::new_run(output)?;
-        let mut options = options((connection, part, &ansible), path, extra, (&state, &id))?;
+        prompts::answer(&mut playbook, &search.extra, asks)?;
+        let (state, id) = prepare::new_run(output)?;
+        let mut options = options(connection, part, path, search, &state, &id)?;
         options.verbosity = output.verbose;
         set(&mut options);
         let folder = options.playbook_dir();
         let inventory = match inventories {
             Some(inventories) => inventories.of(connection, &folder)?,
-            None => running::inventory(connection, Some(&folder))?,
+            None => inputs::inventory(connection, Some(&folder))?,
         };
         let run = Run::prepare(playbook, inventory, options).map_err(|problems| diagnostic::refuse(&problems))?;
         diagnostic::warn(run.doubts());
@@ -182,41 +184,36 @@ impl<'a> Prepared<'a> {
         signals: &Signals,
         people: impl FnOnce(&Self, String, Head) -> Box<dyn Sink>,
     ) -> Result<Exit, Exit> {
-        running::somebody(&self.run)?;
-        let connector = running::connector(self.connection, &self.run)?;
-        let passwords = running::passwords(self.connection)?.with_etcd(login)?;
-        let (journal, path) = running::journal(&self.state, &self.id, output)?;
-        let mut readers = running::reader(output, running::head(&journal), |head| people(&self, path, head));
+        prepare::require_hosts(&self.run)?;
+        let connector = prepare::connector(self.connection, &self.run)?;
+        let passwords = passwords::read(self.connection)?.with_etcd(login)?;
+        let (journal, path) = sinks::journal(&self.state, &self.id, output)?;
+        let mut readers = sinks::reader(output, sinks::head(&journal), |head| people(&self, path, head));
         readers.append(&mut self.also);
         let interrupt = signals.caught()?;
-        Ok(running::perform(
-            &self.run,
-            &self.state,
-            &connector,
-            passwords,
-            interrupt,
-            (Box::new(journal), readers),
-            self.reasons,
-        ))
+        let sinks = Sinks { vital: Box::new(journal), readers, reasons: self.reasons };
+        Ok(runtime::perform(&self.run, &self.state, &connector, passwords, interrupt, sinks))
     }
 }
 
 fn options(
-    (connection, part, ansible): (&Connection, &Part, &Ansible),
+    connection: &Connection,
+    part: &Part,
     path: &Path,
-    mut extra: Vec<Entry>,
-    place: (&StateDir, &str),
+    mut search: Search,
+    state: &StateDir,
+    id: &str,
 ) -> Result<Options, Exit> {
     if part.accept_downtime {
-        extra.push(switched_on("accept_downtime"));
+        search.extra.push(switched_on("accept_downtime"));
     }
     if let Some(file) = &part.etcd_rules {
         // Relative to the folder in which quorate was started; tasks look for files next to the playbook.
         let file = std::path::absolute(file).unwrap_or_else(|_| file.clone());
-        extra.push(variable("etcd_rules", &file.to_string_lossy()));
+        search.extra.push(variable("etcd_rules", &file.to_string_lossy()));
     }
-    let mut options = running::options(path, (connection, ansible), extra, place)?;
-    options.connect_tries = CONNECT_TRIES;
+    let mut options = prepare::options(path, connection, search, state, id)?;
+    options.connect_tries = CONNECT_ATTEMPTS;
     // Outside the window its last end has passed, so no host is started.
     let of_day = part.window.as_ref().and_then(|text| crate::engine::window_of_day(text, &jiff::Zoned::now()).ok());
     options.until = part.until.as_ref().map(|window| window.ends).or(of_day);

@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 
 use super::arguments::Runs as Arguments;
 use super::exit::{self, Exit};
-use super::{console, metrics, running};
+use super::{console, metrics};
 use crate::events::{Event, Kind, Standing, State};
 use crate::journal::{Journal, JournalError, Reading, StateDir};
 use crate::report::{duration, escaped_line, harmless};
@@ -77,7 +77,7 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
     });
     let (runs, all, state) = match listed {
         Ok(listed) => listed,
-        Err(error) => return running::refuse(error.fault(), &error.to_string()),
+        Err(error) => return console::refuse(error.fault(), &error.to_string()),
     };
     let text = if arguments.json { as_json(&runs) } else { as_table(&runs) };
     if all == 0 {

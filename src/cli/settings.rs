@@ -11,49 +11,14 @@ use std::path::{Path, PathBuf};
 use self::found::Setting;
 use self::known::{BY_ANSIBLE, NOT_OBEYED, ONLY_AS, WITHOUT_EFFECT};
 use super::arguments::{Connection, forks};
+use super::defaults::VaultSettings;
 use super::exit::Exit;
-use super::{console, vault};
+use super::{console, vault_passwords};
 use crate::engine::Gathering;
 use crate::inventory::connection::{Jump, ssh_arguments};
 use crate::inventory::{truth, written_path};
 use crate::report::escaped_line;
-
-/// Defaults for all plays that set nothing else.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Defaults {
-    /// `any_errors_fatal`
-    pub(super) any_errors_fatal: bool,
-    /// `force_handlers`
-    pub(super) force_handlers: bool,
-    /// `remote_port`
-    pub(super) remote_port: Option<u16>,
-    /// `ansible_managed`
-    pub(super) managed: Option<String>,
-    /// `gathering`
-    pub(super) gathering: Option<Gathering>,
-    /// `no_log`
-    pub(super) no_log: bool,
-    /// `strategy`
-    pub(super) strategy: Option<String>,
-    /// `roles_path`
-    pub(super) roles: Vec<PathBuf>,
-    /// `collections_path`
-    pub(super) collections: Vec<PathBuf>,
-    /// `run` in the section `tags`
-    pub(super) tags: Vec<String>,
-    /// `skip` in the section `tags`
-    pub(super) skip_tags: Vec<String>,
-    /// `always` in the section `diff`
-    pub(super) diff: bool,
-    /// The opposite of `display_ok_hosts`
-    pub(super) hides_ok: bool,
-    /// The opposite of `display_skipped_hosts`
-    pub(super) hides_skipped: bool,
-    /// `retry_files_enabled`
-    pub(super) retry_files: bool,
-    /// `retry_files_save_path`
-    pub(super) retry_folder: Option<PathBuf>,
-}
+use crate::transport::Target;
 
 /// Applies the settings to everything that the command line leaves open, and reads the vault passwords.
 ///
@@ -64,7 +29,7 @@ pub(super) fn apply(connection: &mut Connection) -> Result<(), Exit> {
     for (place, names) in ignored {
         console::say(&format!("[WARNING]: {}", escaped_line(&format!("{place}: ignored: {}", names.join(", ")))));
     }
-    vault::open(&mut connection.vault)
+    vault_passwords::open(&mut connection.vault)
 }
 
 /// Names of settings that are not obeyed, by the place where they are set.
@@ -93,7 +58,7 @@ pub(super) struct Offline {
     /// The inventories that are set.
     pub(super) inventories: Vec<String>,
     /// The settings for vault passwords.
-    pub(super) vault: vault::Settings,
+    pub(super) vault: VaultSettings,
 }
 
 /// Returns the settings for a command that contacts no hosts.
@@ -206,7 +171,7 @@ impl Setting {
         let said = ssh_arguments(&rest).map_err(wrong)?;
         let number = |text: &str| text.parse::<u64>().map_err(|_| self.expected("expected a number"));
         if let Some(jumps) = said.jumps.filter(|_| connection.jump.is_empty()) {
-            let none = jumps.is_empty().then(|| "none".to_owned());
+            let none = jumps.is_empty().then(|| Target::DIRECT.to_owned());
             connection.jump = jumps.iter().map(Jump::to_string).chain(none).collect();
         }
         connection.user = connection.user.take().or(said.user);

@@ -3,10 +3,9 @@
 use std::io::{BufWriter, ErrorKind, Write as _, stdout};
 
 use super::arguments::Inventory as Arguments;
-use super::console;
 use super::exit::Exit;
 use super::inventory::{InventoryCommandError, InventoryOptions, Show, inventory_with};
-use super::{running, settings, vault};
+use super::{console, inputs, settings, vault_passwords};
 use crate::events::Fault;
 use crate::report::escaped_line;
 
@@ -29,9 +28,9 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
         Err(exit) => return exit,
     }
     if sources.is_empty() {
-        return running::no_inventory();
+        return inputs::no_inventory();
     }
-    if let Err(exit) = vault::open(&mut passwords) {
+    if let Err(exit) = vault_passwords::open(&mut passwords) {
         return exit;
     }
     let options = InventoryOptions {
@@ -54,8 +53,8 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
         }
         // A reader that has gone away has what it wanted.
         Err(InventoryCommandError::Write(error)) if error.kind() == ErrorKind::BrokenPipe => Exit::DONE,
-        Err(InventoryCommandError::Write(error)) => running::refuse(Fault::Disk, &format!("standard output: {error}")),
-        Err(InventoryCommandError::Inventory(error)) => running::inventory_fault(&error),
-        Err(error) => running::refuse(Fault::Input, &error.to_string()),
+        Err(InventoryCommandError::Write(error)) => console::refuse(Fault::Disk, &format!("standard output: {error}")),
+        Err(InventoryCommandError::Inventory(error)) => inputs::inventory_fault(&error),
+        Err(error) => console::refuse(Fault::Input, &error.to_string()),
     }
 }

@@ -3,8 +3,8 @@
 use std::cell::OnceCell;
 use std::path::PathBuf;
 
+use super::console;
 use super::exit::Exit;
-use super::{console, running};
 use crate::engine::{Interrupt, StopRequest};
 use crate::events::Fault;
 use crate::report::escaped_line;
@@ -22,7 +22,7 @@ impl Signals {
         }
         let interrupt = Interrupt::of_signals();
         let interrupt =
-            interrupt.map_err(|error| running::refuse(Fault::Bug, &format!("cannot catch signals: {error}")))?;
+            interrupt.map_err(|error| console::refuse(Fault::Bug, &format!("cannot catch signals: {error}")))?;
         Ok(self.0.get_or_init(|| interrupt).clone())
     }
 

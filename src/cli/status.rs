@@ -63,7 +63,7 @@ pub(super) fn run(arguments: &AnyCluster) -> Exit {
     let task = json!({ "guard_status": {}, "run_once": true });
     let play = json!([{ "hosts": group, "gather_facts": false, "become": true, "tasks": [task] }]);
     let play = Source::new("<command line>", play.to_string());
-    let asked = answers::asked(&play, "status", (connection, output), Ok);
+    let asked = answers::asked(&play, "status", connection, output, Ok);
     asked.map_or_else(
         |exit| exit,
         |mut asked| {

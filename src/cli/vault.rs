@@ -2,7 +2,6 @@
 
 mod editor;
 mod files;
-mod passwords;
 mod strings;
 
 use std::io::{IsTerminal as _, Write as _, stdout};
@@ -12,13 +11,13 @@ use std::process::{Command, Stdio};
 use zeroize::Zeroizing;
 
 use self::editor::{EditError, edited};
-use self::passwords::Origin;
-pub(super) use self::passwords::{Settings, open};
 use super::arguments::{
     Create, Edit, Encrypt, EncryptString, EncryptWith, Rekey, ShortVaultPasswords, VaultCommand, VaultFiles, View,
 };
+use super::defaults::VaultSettings;
 use super::exit::Exit;
-use super::{console, running, settings};
+use super::vault_passwords::{self, Origin};
+use super::{console, settings};
 use crate::events::Fault;
 use crate::inventory::{VaultError, VaultKey, VaultKeys, is_encrypted};
 
@@ -37,28 +36,28 @@ pub(super) fn run(command: &VaultCommand) -> Exit {
 }
 
 fn wrong(why: impl std::fmt::Display) -> Exit {
-    running::refuse(Fault::Input, &why.to_string())
+    console::refuse(Fault::Input, &why.to_string())
 }
 
 fn not_written(why: String) -> Exit {
-    running::refuse(Fault::Disk, &why)
+    console::refuse(Fault::Disk, &why)
 }
 
 /// The passwords of the command, and the settings beside them.
 struct Given {
     keys: VaultKeys,
-    settings: Settings,
+    settings: VaultSettings,
 }
 
 impl Given {
     /// Reads the passwords that the arguments and the settings name, or asks for one. New passwords are typed twice.
     fn new(arguments: &ShortVaultPasswords, new: bool) -> Result<Self, Exit> {
         let settings = settings::offline()?.vault;
-        let mut origins = passwords::origins(&arguments.passwords, &settings);
+        let mut origins = vault_passwords::origins(&arguments.passwords, &settings);
         if origins.is_empty() {
             origins.push(Origin::terminal());
         }
-        Ok(Self { keys: passwords::needed(&origins, new, &settings)?, settings })
+        Ok(Self { keys: vault_passwords::needed(&origins, new, &settings)?, settings })
     }
 
     /// Returns the password that encrypts.
@@ -164,13 +163,13 @@ fn rekey(arguments: &Rekey) -> Result<Exit, Exit> {
     let mut origins: Vec<Origin> = arguments.new_vault_id.iter().map(|text| Origin::parse(text)).collect();
     origins.extend(arguments.new_vault_password_file.iter().map(|path| Origin::file(path)));
     if arguments.with.encrypt_vault_id.is_some() {
-        origins.extend(passwords::named(&old.settings));
+        origins.extend(vault_passwords::named(&old.settings));
     }
     if origins.is_empty() {
         origins.push(Origin::terminal());
     }
-    let keys = passwords::needed(&origins, true, &old.settings)?;
-    let new = Given { keys, settings: Settings::default() };
+    let keys = vault_passwords::needed(&origins, true, &old.settings)?;
+    let new = Given { keys, settings: VaultSettings::default() };
     let key = new.key(&arguments.with)?;
     let results = each(&arguments.files, |path, bytes| {
         let (text, _) = old.open(path, bytes)?;
@@ -242,7 +241,7 @@ fn edit(arguments: &Edit) -> Result<Exit, Exit> {
 
 fn unedited(path: &Path, error: EditError) -> Exit {
     match error {
-        EditError::Stopped => running::refuse(
+        EditError::Stopped => console::refuse(
             Fault::Stopped,
             &format!("{}: not written, because a signal stopped the editor", path.display()),
         ),

@@ -21,7 +21,7 @@ impl FromStr for Window {
 }
 
 /// Returns the arguments of `quorate run` with their `--until` replaced by this window, or removed if there is none.
-pub(super) fn given_anew(arguments: &[String], window: Option<&Window>) -> Vec<String> {
+pub(super) fn with_window(arguments: &[String], window: Option<&Window>) -> Vec<String> {
     let mut words = Vec::with_capacity(arguments.len() + 2);
     let mut rest = arguments.iter();
     while let Some(word) = rest.next() {
@@ -55,11 +55,11 @@ mod tests {
         let words = |line: &str| line.split(' ').map(str::to_owned).collect::<Vec<_>>();
         let window: Window = "+2h".parse().unwrap();
         for line in ["run a.yml --until 04:00 -i h,", "run --until=04:00 a.yml -i h,", "run a.yml -i h,"] {
-            assert_eq!(given_anew(&words(line), None), words("run a.yml -i h,"), "{line}");
-            assert_eq!(given_anew(&words(line), Some(&window)), words("run --until +2h a.yml -i h,"), "{line}");
+            assert_eq!(with_window(&words(line), None), words("run a.yml -i h,"), "{line}");
+            assert_eq!(with_window(&words(line), Some(&window)), words("run --until +2h a.yml -i h,"), "{line}");
         }
         let named_so = words("run -i h, -- --until a.yml");
-        assert_eq!(given_anew(&named_so, None), named_so);
+        assert_eq!(with_window(&named_so, None), named_so);
         assert!("25:00".parse::<Window>().is_err());
     }
 }

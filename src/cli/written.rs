@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{Builder, NamedTempFile};
 
+use super::console;
 use super::exit::Exit;
-use super::{console, running};
 use crate::events::Fault;
 
 /// Which other users may use a file that is written. One that exists keeps its owner.
@@ -16,9 +16,9 @@ use crate::events::Fault;
 pub(super) enum Others {
     /// None, even if they could before.
     Never,
-    /// Those who could before; none if it is new.
+    /// The users who could read the file before; none if it is new.
     AsBefore,
-    /// Those who could before; if it is new, as with every new file, which the umask decides.
+    /// The users who could read the file before; if it is new, as with every new file, which the umask decides.
     AsUsual,
 }
 
@@ -32,7 +32,7 @@ pub(super) fn file(path: &Path, text: &str) -> Exit {
     let written = if is_special { fs::write(path, text) } else { replace(path, text.as_bytes(), Others::AsUsual) };
     match written {
         Ok(()) => Exit::DONE,
-        Err(error) => running::refuse(Fault::Disk, &format!("{} was not written: {error}", path.display())),
+        Err(error) => console::refuse(Fault::Disk, &format!("{} was not written: {error}", path.display())),
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::VaultPasswords;
-use crate::cli::settings::Defaults;
+use crate::cli::defaults::Defaults;
 use crate::cli::window::Window;
 
 /// The hosts, and how to reach them.

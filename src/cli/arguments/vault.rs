@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
-use crate::cli::vault::Settings;
+use crate::cli::defaults::VaultSettings;
 use crate::inventory::Vault;
 
 /// Where the passwords of Ansible Vault come from.
@@ -21,7 +21,7 @@ pub(in crate::cli) struct VaultPasswords {
     pub(in crate::cli) ask_vault_pass: bool,
     /// The settings from ansible.cfg.
     #[arg(skip)]
-    pub(in crate::cli) settings: Settings,
+    pub(in crate::cli) settings: VaultSettings,
     /// The vault that these passwords open.
     #[arg(skip)]
     pub(in crate::cli) vault: Vault,

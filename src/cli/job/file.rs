@@ -124,94 +124,33 @@ impl Job {
     }
 
     fn of(source: &Arc<Source>, name: &str, folder: &Path) -> Result<Self, Vec<Problem>> {
-        let place = |span: std::ops::Range<usize>| Place::new(source, span.start, span.end);
-        let written: Written = toml::from_str(&source.text).map_err(|fault| {
-            let problem = Problem::new(&place(fault.span().unwrap_or(0..0)), fault.message().trim().to_owned());
-            let missing = fault.message().split('`').nth(1).filter(|_| fault.message().starts_with("missing field"));
-            vec![match missing.and_then(|key| below_a_table(&source.text, key)) {
-                Some(help) => problem.help(help),
-                None => problem,
-            }]
-        })?;
-        let mut problems = Vec::new();
-        let mut wrong = |span: std::ops::Range<usize>, why: String, help: Option<String>| {
-            let problem = Problem::new(&place(span), why);
-            problems.push(match help {
-                Some(help) => problem.help(help),
-                None => problem,
-            });
-        };
+        let written: Written = toml::from_str(&source.text).map_err(|fault| vec![malformed(source, &fault)])?;
         let lists =
             [("playbook", &written.playbook), ("inventory", &written.inventory), ("schedule", &written.schedule)];
         if let Some((key, _)) = lists.into_iter().find(|(_, words)| words.get_ref().all().is_empty()) {
-            return Err(vec![Problem::new(&place(0..0), format!("`{key}` is an empty list"))]);
+            return Err(vec![problem(source, 0..0, format!("`{key}` is an empty list"))]);
         }
-        for word in written.playbook.get_ref().all() {
-            let path = Path::new(word);
-            if Shipped::of(path).is_none() && !folder.join(path).is_file() {
-                wrong(
-                    written.playbook.span(),
-                    format!("there is no playbook {}", folder.join(path).display()),
-                    playbooks::meant(path),
-                );
-            }
-        }
-        for word in written.inventory.get_ref().all() {
-            let path = folder.join(word);
-            if !word.contains(',') && !path.exists() {
-                wrong(written.inventory.span(), format!("there is no inventory {}", path.display()), None);
-            }
-        }
-        for word in written.schedule.get_ref().all() {
-            if let Some(why) = refused("calendar", word) {
-                wrong(
-                    written.schedule.span(),
-                    why,
-                    Some("for example `*-*-* 02:00` or `Sun 03:30`; see systemd.time(7)".to_owned()),
-                );
-            }
-        }
-        if let Some((word, why)) =
-            written.delay.as_ref().and_then(|word| Some((word, refused("timespan", word.get_ref())?)))
-        {
-            wrong(word.span(), why, Some("for example `10min`".to_owned()));
-        }
-        if let Some(word) = &written.window
-            && let Err(why) = crate::engine::window_of_day(word.get_ref(), &jiff::Zoned::now())
-        {
-            wrong(word.span(), why, None);
-        }
-        for name in written.variables.keys().filter(|name| is_secret(name)) {
-            let at = source.text.find(name.as_str()).unwrap_or(0);
-            let help =
-                "put it into an encrypted file of variables, whose password is a credential: see `quorate job --help`";
-            wrong(
-                at..at + name.len(),
-                format!("`{name}` looks like a password, which others could read here"),
-                Some(help.to_owned()),
-            );
-        }
-        for word in written.user.iter().filter(|word| !super::user::is_known(word.get_ref())) {
-            wrong(word.span(), format!("this machine has no user `{}`", word.get_ref()), None);
-        }
+        let mut problems = missing_files(&written, source, folder);
+        problems.extend(wrong_times(&written, source));
+        problems.extend(open_secrets(&written, source));
+        problems.extend(unknown_user(&written, source));
         if !problems.is_empty() {
             return Err(problems);
         }
-        let text = |word: Option<Spanned<String>>| word.map(Spanned::into_inner);
         Ok(Self {
             name: name.to_owned(),
             folder: std::path::absolute(folder).unwrap_or_else(|_| folder.to_path_buf()),
             playbooks: written.playbook.get_ref().all().to_vec(),
             inventories: written.inventory.get_ref().all().to_vec(),
             schedule: written.schedule.get_ref().all().to_vec(),
-            user: text(written.user).unwrap_or_else(|| "root".to_owned()),
-            window: text(written.window),
+            user: written.user.map(Spanned::into_inner).unwrap_or_else(|| "root".to_owned()),
+            window: written.window.map(Spanned::into_inner),
             variables: written.variables,
             options: written.options,
             notify: written.notify.filter(|command| !command.is_empty()),
-            on_failure: text(written.on_failure),
+            on_failure: written.on_failure.map(Spanned::into_inner),
             catch_up: written.catch_up,
-            delay: text(written.delay),
+            delay: written.delay.map(Spanned::into_inner),
         })
     }
 
@@ -236,6 +175,83 @@ impl Job {
         words.insert(1, "--syntax-check".to_owned());
         words
     }
+}
+
+/// Reports a file that is not TOML, or lacks the keys of a job.
+fn malformed(source: &Arc<Source>, fault: &toml::de::Error) -> Problem {
+    let problem = problem(source, fault.span().unwrap_or(0..0), fault.message().trim().to_owned());
+    let missing = fault.message().split('`').nth(1).filter(|_| fault.message().starts_with("missing field"));
+    match missing.and_then(|key| below_a_table(&source.text, key)) {
+        Some(help) => problem.help(help),
+        None => problem,
+    }
+}
+
+/// Reports the playbooks and inventories that do not exist.
+fn missing_files(written: &Written, source: &Arc<Source>, folder: &Path) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for word in written.playbook.get_ref().all() {
+        let path = Path::new(word);
+        if Shipped::of(path).is_none() && !folder.join(path).is_file() {
+            let why = format!("there is no playbook {}", folder.join(path).display());
+            let problem = problem(source, written.playbook.span(), why);
+            problems.push(match playbooks::meant(path) {
+                Some(help) => problem.help(help),
+                None => problem,
+            });
+        }
+    }
+    for word in written.inventory.get_ref().all() {
+        let path = folder.join(word);
+        if !word.contains(',') && !path.exists() {
+            let why = format!("there is no inventory {}", path.display());
+            problems.push(problem(source, written.inventory.span(), why));
+        }
+    }
+    problems
+}
+
+/// Reports what is wrong with the schedule, the delay and the window.
+fn wrong_times(written: &Written, source: &Arc<Source>) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for word in written.schedule.get_ref().all() {
+        if let Some(why) = refused("calendar", word) {
+            let help = "for example `*-*-* 02:00` or `Sun 03:30`; see systemd.time(7)";
+            problems.push(problem(source, written.schedule.span(), why).help(help));
+        }
+    }
+    if let Some(word) = &written.delay
+        && let Some(why) = refused("timespan", word.get_ref())
+    {
+        problems.push(problem(source, word.span(), why).help("for example `10min`"));
+    }
+    if let Some(word) = &written.window
+        && let Err(why) = crate::engine::window_of_day(word.get_ref(), &jiff::Zoned::now())
+    {
+        problems.push(problem(source, word.span(), why));
+    }
+    problems
+}
+
+/// Reports the variables that look like passwords.
+fn open_secrets(written: &Written, source: &Arc<Source>) -> Vec<Problem> {
+    let help = "put it into an encrypted file of variables, whose password is a credential: see `quorate job --help`";
+    let mut problems = Vec::new();
+    for name in written.variables.keys().filter(|name| is_secret(name)) {
+        let at = source.text.find(name.as_str()).unwrap_or(0);
+        let why = format!("`{name}` looks like a password, which others could read here");
+        problems.push(problem(source, at..at + name.len(), why).help(help));
+    }
+    problems
+}
+
+fn unknown_user(written: &Written, source: &Arc<Source>) -> Option<Problem> {
+    let word = written.user.as_ref().filter(|word| !super::user::is_known(word.get_ref()))?;
+    Some(problem(source, word.span(), format!("this machine has no user `{}`", word.get_ref())))
+}
+
+fn problem(source: &Arc<Source>, span: std::ops::Range<usize>, why: String) -> Problem {
+    Problem::new(&Place::new(source, span.start, span.end), why)
 }
 
 /// Returns the command `notify` of a job whose file has other faults.

@@ -9,11 +9,11 @@ use crate::journal::{Journal, JournalError, Reading, StateDir};
 
 /// What became of the last start of a job.
 pub(super) enum Last {
-    /// It never started, as far as its user's state folder knows.
+    /// The job never started, as far as its user's state folder knows.
     Never,
-    /// It started at this time, but was refused before there was a run.
+    /// The job started at this time, but was refused before there was a run.
     Refused(jiff::Timestamp),
-    /// It became this run.
+    /// The job became this run.
     Run { id: String, state: StateDir, goes_on: bool },
 }
 

@@ -18,7 +18,7 @@ use self::file::Job;
 use self::last::Last;
 use super::arguments::{Job as Arguments, JobCommand};
 use super::exit::{self, Exit};
-use super::{console, diagnostic, running};
+use super::{console, diagnostic};
 use crate::events::Fault;
 use crate::journal::StateDir;
 use crate::report::{duration, escaped_line, harmless};
@@ -55,21 +55,21 @@ fn read(jobs: &Path, name: &str) -> Result<Job, Exit> {
 }
 
 fn with_systemd(done: Result<(), String>) -> Result<Exit, Exit> {
-    done.map(|()| Exit::DONE).map_err(|why| running::refuse(Fault::Failed, &why))
+    done.map(|()| Exit::DONE).map_err(|why| console::refuse(Fault::Failed, &why))
 }
 
 /// Reads a job, and does the static checks of its run as its user.
 fn checked(jobs: &Path, name: &str) -> Result<Job, Exit> {
     let job = read(jobs, name)?;
-    let program = std::env::current_exe().map_err(|error| running::refuse(Fault::Bug, &error.to_string()))?;
-    let environment = units::environment_of(name).map_err(|why| running::refuse(Fault::Input, &why))?;
+    let program = std::env::current_exe().map_err(|error| console::refuse(Fault::Bug, &error.to_string()))?;
+    let environment = units::environment_of(name).map_err(|why| console::refuse(Fault::Input, &why))?;
     let mut check = user::command(&job.user, &program, &job.folder);
     let ended = check.args(job.check()).envs(environment).stdout(Stdio::null()).status();
     match ended.map(|status| status.code()) {
         Ok(Some(0)) => Ok(job),
         Ok(Some(code)) => Err(u8::try_from(code).map_or(Fault::Bug.into(), Exit)),
         Ok(None) => Err(Fault::Bug.into()),
-        Err(error) => Err(running::refuse(Fault::Failed, &format!("{}: {error}", program.display()))),
+        Err(error) => Err(console::refuse(Fault::Failed, &format!("{}: {error}", program.display()))),
     }
 }
 
@@ -85,15 +85,15 @@ fn enable(jobs: &Path, name: &str) -> Result<Exit, Exit> {
 
 /// Becomes the run of the job.
 fn exec(jobs: &Path, name: &str) -> Result<Exit, Exit> {
-    let failed = |error: std::io::Error| running::refuse(Fault::Disk, &format!("job {name}: {error}"));
+    let failed = |error: std::io::Error| console::refuse(Fault::Disk, &format!("job {name}: {error}"));
     if let Ok(state) = StateDir::from_environment(None) {
         let folder = state.path().display().to_string();
-        last::begin(&state, name).map_err(|error| running::refuse(Fault::Disk, &format!("{folder}: {error}")))?;
+        last::begin(&state, name).map_err(|error| console::refuse(Fault::Disk, &format!("{folder}: {error}")))?;
     }
     let job = read(jobs, name)?;
     let program = std::env::current_exe().map_err(failed)?;
     let words = job.arguments(units::options_for_credentials());
-    let environment = units::environment().map_err(|why| running::refuse(Fault::Input, &why))?;
+    let environment = units::environment().map_err(|why| console::refuse(Fault::Input, &why))?;
     // The summary follows when the run is over; `quorate report` has the whole output.
     let error = Command::new(program)
         .args(words)
@@ -133,7 +133,7 @@ fn list(jobs: &Path, json: bool) -> Exit {
     let names = match file::names(jobs) {
         Ok(names) => names,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),
-        Err(error) => return running::refuse(Fault::Disk, &format!("{}: {error}", jobs.display())),
+        Err(error) => return console::refuse(Fault::Disk, &format!("{}: {error}", jobs.display())),
     };
     if names.is_empty() {
         console::say(&format!("no jobs in {}", escaped_line(&jobs.display().to_string())));

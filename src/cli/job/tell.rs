@@ -47,7 +47,7 @@ pub(super) fn run(jobs: &Path, name: &str) -> Exit {
     };
     let (text, code, id) = match (&job, &last, last.read()) {
         (Ok(job), Last::Run { id, goes_on, .. }, Some((reading, state))) => {
-            (summary(&Short::of(&reading.events, *goes_on), &state, (job, id)), state.exit_code(), id.as_str())
+            (summary(&Short::of(&reading.events, *goes_on), &state, job, id), state.exit_code(), id.as_str())
         }
         _ => {
             let (said, code) = ended();
@@ -78,7 +78,7 @@ pub(super) fn run(jobs: &Path, name: &str) -> Exit {
     }
 }
 
-fn summary(short: &Short, state: &State, (job, id): (&Job, &str)) -> String {
+fn summary(short: &Short, state: &State, job: &Job, id: &str) -> String {
     let mut text = short.to_string();
     let failed = state.recap.iter().filter(|(_, line)| line.failed > 0 || line.unreachable > 0);
     for (host, failure) in failed.filter_map(|(host, _)| Some((host, state.last_failure(host)?))).take(REASONS) {

@@ -38,7 +38,7 @@ impl Past {
     pub(super) fn first_left(&self) -> usize {
         let playbooks = self.asked.as_ref().map_or(&[][..], |asked| &asked.playbooks);
         let State { playbook, number, ended, .. } = &self.state;
-        first_left(playbooks, (playbook, *number), *ended == Some(0))
+        first_left(playbooks, playbook, *number, *ended == Some(0))
     }
 
     /// Returns the unfinished playbooks of its command, as far as they are known.
@@ -125,7 +125,7 @@ fn asked_for(words: &[String]) -> Option<Box<Run>> {
 }
 
 /// Returns the index of the playbook with that path and number, or the next index if it succeeded.
-fn first_left(playbooks: &[PathBuf], (playbook, number): (&str, Option<u64>), ended_well: bool) -> usize {
+fn first_left(playbooks: &[PathBuf], playbook: &str, number: Option<u64>, ended_well: bool) -> usize {
     // Older journals do not contain the number, so the playbook is found by its path.
     let at = match number {
         Some(number) => usize::try_from(number).ok().and_then(|number| number.checked_sub(1)),
@@ -185,7 +185,7 @@ mod tests {
     #[test]
     fn resume_continues_with_the_interrupted_playbook() {
         let all: Vec<PathBuf> = ["a.yml", "b.yml", "c.yml"].map(PathBuf::from).to_vec();
-        let left = |at: &str| all[first_left(&all, (at, None), false)..].to_vec();
+        let left = |at: &str| all[first_left(&all, at, None, false)..].to_vec();
         assert_eq!(left("b.yml"), all[1..]);
         assert_eq!(left("elsewhere.yml"), all);
     }
@@ -193,7 +193,7 @@ mod tests {
     #[test]
     fn after_a_successful_playbook_the_next_one_is_resumed() {
         let all: Vec<PathBuf> = ["a.yml", "a.yml", "c.yml"].map(PathBuf::from).to_vec();
-        let left = |at, number, ended_well| all[first_left(&all, (at, number), ended_well)..].to_vec();
+        let left = |at, number, ended_well| all[first_left(&all, at, number, ended_well)..].to_vec();
         assert_eq!(left("a.yml", Some(1), true), all[1..]);
         assert_eq!(left("a.yml", Some(2), true), all[2..]);
         assert_eq!(left("a.yml", Some(2), false), all[1..]);

@@ -9,7 +9,6 @@ use configparser::ini::Ini;
 use super::known::{OF_SUDO, VARIABLES};
 use crate::cli::console;
 use crate::cli::exit::Exit;
-use crate::cli::running;
 use crate::events::Fault;
 use crate::inventory::read_text;
 
@@ -44,7 +43,7 @@ impl Setting {
             ),
             None => format!("{}: {why}\n  help: unset this variable of the environment", self.written),
         };
-        running::refuse(Fault::Input, &text)
+        console::refuse(Fault::Input, &text)
     }
 }
 
@@ -56,7 +55,7 @@ pub(super) fn all() -> Result<Vec<Setting>, Exit> {
     let mut settings = match file() {
         None => Vec::new(),
         Some(path) => {
-            let wrong = |why: String| running::refuse(Fault::Input, &format!("{}: {why}", path.display()));
+            let wrong = |why: String| console::refuse(Fault::Input, &format!("{}: {why}", path.display()));
             let text = read_text(&path).map_err(|error| wrong(error.to_string()))?;
             of_file(&text, &path).map_err(wrong)?
         }

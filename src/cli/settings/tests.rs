@@ -5,6 +5,7 @@ use clap::Parser as _;
 use super::found::{add, of_environment, of_file};
 use super::*;
 use crate::cli::arguments::Cli;
+use crate::cli::defaults::Defaults;
 
 fn connection(words: &[&str]) -> Connection {
     let words = ["quorate", "exec", "all"].iter().chain(words).chain(&["--", "id"]);

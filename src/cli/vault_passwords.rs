@@ -9,10 +9,11 @@ use std::process::{Command, Stdio};
 use zeroize::Zeroizing;
 
 use crate::cli::arguments::VaultPasswords;
+use crate::cli::console;
+use crate::cli::defaults::VaultSettings;
 use crate::cli::exit::Exit;
-use crate::cli::{console, running};
 use crate::events::Fault;
-use crate::inventory::{DEFAULT_ID, Vault, VaultKey, VaultKeys, is_encrypted, truth, written_path};
+use crate::inventory::{DEFAULT_ID, Vault, VaultKey, VaultKeys, is_encrypted, written_path};
 use crate::report::escaped_line;
 
 /// Maximum size of a password file: it has one line, so a file above 1 MiB is something else.
@@ -20,36 +21,6 @@ const LONGEST: u64 = 1 << 20;
 
 /// The exit code of a client program that has no password for the ID.
 const UNKNOWN_ID: i32 = 2;
-
-/// The settings for vaults, from ansible.cfg and the environment.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(in crate::cli) struct Settings {
-    password_file: Option<PathBuf>,
-    identities: Vec<String>,
-    /// The ID of the password that encrypts.
-    pub(super) encrypt_identity: Option<String>,
-    matching_ids: bool,
-    ask: bool,
-}
-
-impl Settings {
-    /// Takes a setting of ansible.cfg, whose paths start from `folder`; returns whether it is one for vaults.
-    pub(in crate::cli) fn take(&mut self, name: &str, value: &str, folder: &Path) -> Result<bool, String> {
-        let flag = || truth(value).ok_or_else(|| format!("`{name} = {value}`: expected true or false"));
-        match name {
-            "vault_password_file" => self.password_file = Some(written_path(folder, value)),
-            "vault_identity_list" => {
-                let items = value.split(',').map(str::trim).filter(|item| !item.is_empty());
-                self.identities = items.map(str::to_owned).collect();
-            }
-            "vault_encrypt_identity" => self.encrypt_identity = Some(value.to_owned()),
-            "vault_id_match" => self.matching_ids = flag()?,
-            "ask_vault_pass" => self.ask = flag()?,
-            _ => return Ok(false),
-        }
-        Ok(true)
-    }
-}
 
 /// The source of one password.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,7 +73,7 @@ impl Origin {
 }
 
 /// Returns the sources of all passwords, in the order in which Ansible tries them.
-pub(super) fn origins(passwords: &VaultPasswords, settings: &Settings) -> Vec<Origin> {
+pub(super) fn origins(passwords: &VaultPasswords, settings: &VaultSettings) -> Vec<Origin> {
     let identities = settings.identities.iter().chain(&passwords.vault_id);
     let files = passwords.vault_password_file.iter().chain(&settings.password_file);
     let mut all: Vec<Origin> = identities.map(|text| Origin::parse(text)).collect();
@@ -112,7 +83,7 @@ pub(super) fn origins(passwords: &VaultPasswords, settings: &Settings) -> Vec<Or
 }
 
 /// Returns the sources of the passwords that the settings name by ID.
-pub(super) fn named(settings: &Settings) -> Vec<Origin> {
+pub(super) fn named(settings: &VaultSettings) -> Vec<Origin> {
     settings.identities.iter().map(|text| Origin::parse(text)).collect()
 }
 
@@ -129,10 +100,10 @@ fn read(origins: &[Origin], new: bool, matching_ids: bool) -> VaultKeys {
 }
 
 /// Reads passwords that the operator has asked for: one at least must be there, and a warning names those that are not.
-pub(super) fn needed(origins: &[Origin], new: bool, settings: &Settings) -> Result<VaultKeys, Exit> {
+pub(super) fn needed(origins: &[Origin], new: bool, settings: &VaultSettings) -> Result<VaultKeys, Exit> {
     let keys = read(origins, new, settings.matching_ids);
     if keys.keys.is_empty() {
-        return Err(running::refuse(Fault::Input, &keys.faults.join("\n")));
+        return Err(console::refuse(Fault::Input, &keys.faults.join("\n")));
     }
     keys.faults.iter().for_each(|why| console::say(&format!("[WARNING]: {}", escaped_line(why))));
     Ok(keys)
@@ -142,7 +113,7 @@ pub(super) fn needed(origins: &[Origin], new: bool, settings: &Settings) -> Resu
 ///
 /// Passwords that the command line names are read at once, those of the settings when something encrypted is read: a missing password file
 /// must not keep commands from working that need no password.
-pub(in crate::cli) fn open(passwords: &mut VaultPasswords) -> Result<(), Exit> {
+pub(super) fn open(passwords: &mut VaultPasswords) -> Result<(), Exit> {
     let settings = passwords.settings.clone();
     let origins = origins(passwords, &settings);
     let asked_for =

@@ -13,7 +13,7 @@ fn given(words: &[&str]) -> VaultPasswords {
 
 #[test]
 fn passwords_are_tried_in_the_order_of_ansible() {
-    let mut settings = Settings::default();
+    let mut settings = VaultSettings::default();
     let folder = Path::new("/plays");
     for (name, value) in
         [("vault_identity_list", "a@one, prompt"), ("vault_password_file", "last"), ("ask_vault_pass", "yes")]

@@ -1,0 +1,144 @@
+//! Prepares a run: its ID, its options and its connections.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use indexmap::IndexMap;
+use secrecy::SecretString;
+
+use super::arguments::{Connection, Output};
+use super::console::refuse;
+use super::exit::Exit;
+use super::sinks::journal_fault;
+use super::{diagnostic, inputs};
+use crate::engine::{Options, Run};
+use crate::events::Fault;
+use crate::inventory::{Source, looks};
+use crate::journal::StateDir;
+use crate::playbook::Search;
+use crate::transport::ConnectError;
+use crate::transport::ssh::{SshConnector, SshOptions};
+
+/// Returns the folder in which runs keep their state, and an ID for this run.
+pub(super) fn new_run(output: &Output) -> Result<(StateDir, String), Exit> {
+    let state = StateDir::from_environment(output.state_dir.as_deref()).map_err(|error| journal_fault(&error))?;
+    Ok((state, ulid::Ulid::generate().to_string()))
+}
+
+/// Returns the options that the arguments set for every run, whatever its command.
+pub(super) fn options(
+    what: impl Into<PathBuf>,
+    connection: &Connection,
+    search: Search,
+    state: &StateDir,
+    id: &str,
+) -> Result<Options, Exit> {
+    let folder = state.run(id).map_err(|error| refuse(error.fault(), &error.to_string()))?;
+    let mut options = Options::new(what, id, folder);
+    // Arguments that are not UTF-8 cannot be recorded; such a run has to be repeated by hand.
+    let arguments: Option<Vec<String>> = std::env::args_os().skip(1).map(|word| word.into_string().ok()).collect();
+    options.arguments = arguments.unwrap_or_default();
+    options.folder = std::env::current_dir().unwrap_or_default();
+    options.inventory_dir = inventory_dir(&connection.inventory);
+    options.inventory_sources = connection.inventory.iter().map(|source| whole(source)).collect();
+    options.forks = connection.forks.unwrap_or(options.forks);
+    options.identity.clone_from(&connection.private_key);
+    options.jump.clone_from(&connection.jump);
+    options.connect_timeout = connection.ssh_timeout.map(Duration::from_secs);
+    options.extra.clone_from(&search.extra);
+    options.search = Search { playbook: options.search.playbook, ..search };
+    options.user.clone_from(&connection.user);
+    options.r#become = connection.r#become;
+    options.force_handlers = connection.defaults.force_handlers;
+    options.vault = connection.vault.vault.clone();
+    Ok(options)
+}
+
+/// A run with one play that is not in a file, and that has passed the static checks.
+pub(super) struct OneTask {
+    pub(super) run: Arc<Run>,
+    pub(super) state: StateDir,
+    pub(super) id: String,
+    pub(super) connector: Arc<SshConnector>,
+}
+
+impl OneTask {
+    /// Prepares the run; `what` is the command's name for it.
+    pub(super) fn new(
+        play: &Arc<Source>,
+        what: &str,
+        connection: &Connection,
+        output: &Output,
+        set: impl FnOnce(&mut Options),
+    ) -> Result<Self, Exit> {
+        let search = inputs::search(connection, &play.name, play, inputs::extra_vars(connection)?);
+        let playbook = inputs::playbook(play, connection, &search);
+        let inventory = inputs::inventory(connection, None)?;
+        let (state, id) = new_run(output)?;
+        let mut options = options(what, connection, search, &state, &id)?;
+        what.clone_into(&mut options.command);
+        options.verbosity = output.verbose;
+        set(&mut options);
+        let run = Run::prepare(playbook, inventory, options).map_err(|problems| diagnostic::refuse(&problems))?;
+        let run = Arc::new(run);
+        require_hosts(&run)?;
+        let connector = connector(connection, &run)?;
+        Ok(Self { run, state, id, connector })
+    }
+}
+
+/// Returns an inventory source with its whole path; a list of hosts stays as it is.
+fn whole(source: &str) -> String {
+    let absolute = |path: &Path| std::path::absolute(path).ok();
+    let path = (!source.contains(',')).then(|| looks::at(Path::new(source), absolute)).flatten();
+    path.map_or_else(|| source.to_owned(), |path| path.to_string_lossy().into_owned())
+}
+
+/// Returns the folder of the first inventory that is a file or a folder: the value of `inventory_dir`.
+fn inventory_dir(sources: &[String]) -> Option<PathBuf> {
+    let first = sources.iter().find(|source| !source.contains(','))?;
+    looks::at(Path::new(first), |first| {
+        let path = std::fs::canonicalize(first).ok()?;
+        if path.is_dir() { Some(path) } else { path.parent().map(Path::to_path_buf) }
+    })
+}
+
+/// Prepares the connections, after checking the configuration of all routes to the run's hosts.
+pub(super) fn connector(connection: &Connection, run: &Run) -> Result<Arc<SshConnector>, Exit> {
+    let connector = ssh(connection);
+    let mut wrong: IndexMap<String, Vec<String>> = IndexMap::new();
+    for target in run.routes() {
+        if let Err(ConnectError::Config { host, detail }) = connector.check(&target) {
+            let hosts = wrong.entry(detail).or_default();
+            if !hosts.contains(&host) {
+                hosts.push(host);
+            }
+        }
+    }
+    for (detail, hosts) in &wrong {
+        refuse(Fault::Input, &format!("{detail}\n  on the route to {}", hosts.join(", ")));
+    }
+    if wrong.is_empty() { Ok(Arc::new(connector)) } else { Err(Fault::Input.into()) }
+}
+
+/// Refuses a run without any hosts: its exit code must not make an operator believe that something was done. If at least one play
+/// has hosts, plays without hosts are skipped, as in Ansible.
+pub(super) fn require_hosts(run: &Run) -> Result<(), Exit> {
+    if run.plays().is_empty() || run.plays().iter().any(|play| !play.hosts.is_empty()) {
+        return Ok(());
+    }
+    let why: Vec<&str> = run.plays().iter().filter_map(|play| play.skipped.as_deref()).collect();
+    Err(refuse(Fault::Input, &format!("no hosts to run on: {}", why.join("; "))))
+}
+
+/// Returns what opens the sessions: over SSH, as the command line says.
+fn ssh(connection: &Connection) -> SshConnector {
+    SshConnector::new(SshOptions {
+        config_file: connection.ssh_config.clone(),
+        known_hosts: connection.known_hosts.iter().cloned().collect(),
+        // Without a terminal to ask on, the key stays locked, and the login error says so.
+        ask: Some(Arc::new(|prompt| rpassword::prompt_password(prompt).ok().map(SecretString::from))),
+        ..SshOptions::default()
+    })
+}
