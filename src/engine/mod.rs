@@ -1,69 +1,60 @@
 //! Runs a playbook: play by play, batch by batch, task by task, host by host, and stops when it must.
+//!
+//! Each of its five rooms imports only those before it: `run`, `check`, `live`, `cluster`, `play`.
 
-mod at_work;
-mod attempt;
-mod background;
-mod batch;
-mod broken_first;
-mod call;
 mod check;
-mod connections;
-mod course;
-mod defaults;
-mod doubts;
-mod escalation;
-mod execute;
-mod fleet;
-mod gathering;
-mod guards;
-mod halt;
-mod handlers;
-mod hosts_python;
-mod included;
-mod interrupt;
-mod lasting;
-mod local_files;
-mod locking;
-mod locks;
-mod loops;
-mod members;
-mod meta;
-mod must_succeed;
-mod names;
-mod options;
-mod outcome;
-mod patience;
+mod cluster;
+mod live;
 mod play;
-mod prepare;
-mod read_vars;
-mod ready;
-mod role_files;
-mod rolling;
-mod round;
-mod rounds;
-mod routes;
 mod run;
-mod scope;
-mod stepping;
-mod steps;
-mod store;
-mod tags;
-mod task;
-mod turns;
-mod until;
-mod vars_files;
-mod walk;
-mod worlds;
 
-pub use execute::Means;
-pub use gathering::Gathering;
-pub use interrupt::{Interrupt, StopRequest};
-pub use locks::Operator;
-pub use options::{Options, extra_vars, extra_vars_with};
-pub use run::{Planned, Run};
-pub use tags::Tags;
-pub use until::{window_end, window_of_day};
+use crate::inventory::{Inventory, Problem, looks};
+use crate::playbook::Playbook;
+use crate::transport::Target;
+
+use self::check::{prepare, routes};
+use self::live::context::Engine;
+use self::play::execute::execute;
+
+pub use live::context::Means;
+pub use live::locks::Operator;
+pub use run::extra_vars::{extra_vars, extra_vars_with};
+pub use run::interrupt::{Interrupt, StopRequest};
+pub use run::options::{Gathering, Options};
+pub use run::prepared::{Planned, Run};
+pub use run::tags::Tags;
+pub use run::window::{window_end, window_of_day};
 
 /// The former name of [`StopRequest`].
 #[deprecated(note = "renamed to `StopRequest`")]
 pub type Wish = StopRequest;
+
+impl Run {
+    /// Checks the playbook against the inventory and the operator's options, without contacting any host.
+    ///
+    /// # Errors
+    /// All problems, each with its place.
+    pub fn prepare(playbook: Playbook, inventory: Inventory, options: Options) -> Result<Self, Vec<Problem>> {
+        looks::shared(|| prepare::checked(playbook, inventory, options))
+    }
+
+    /// Executes the run, emits its events, and returns the exit code.
+    ///
+    /// A second signal leaves the hosts as they are: what runs on them finishes by itself.
+    pub async fn execute(&self, means: Means) -> u8 {
+        execute(&Engine::new(self, means)).await
+    }
+
+    /// Returns where the run will connect to, by play and host. Targets that depend on a fact or a task are not known yet, and are left out.
+    #[must_use]
+    pub fn routes(&self) -> Vec<Target> {
+        routes::targets(self)
+    }
+
+    /// The former name of [`Run::routes`].
+    #[must_use]
+    #[deprecated(note = "renamed to `routes`")]
+    pub fn ways(&self) -> Vec<Target> {
+        self.routes()
+    }
+}

@@ -1,0 +1,37 @@
+//! The variables of a play before it starts: no host has failed, and no task has set anything.
+
+use std::sync::Arc;
+
+use crate::engine::run::prepared::{Planned, Run};
+use crate::engine::run::scope::{HostScope, Lists, PlayScope};
+use crate::engine::run::store::Store;
+use crate::playbook::Play;
+
+/// A play that has not started.
+pub(crate) struct BeforePlay<'r> {
+    run: &'r Run,
+    play: &'r Play,
+    planned: &'r Planned,
+    lists: Lists,
+    store: Store,
+}
+
+impl<'r> BeforePlay<'r> {
+    pub(crate) fn of(run: &'r Run, play: &'r Play, planned: &'r Planned) -> Self {
+        let hosts: Arc<[String]> = planned.hosts.as_slice().into();
+        let lists =
+            Lists { all: Arc::clone(&hosts), live: Arc::clone(&hosts), batch: hosts, roles: play.roles.clone() };
+        Self { run, play, planned, lists, store: Store::default() }
+    }
+
+    /// Returns the variables of one host.
+    pub(crate) fn scope<'s>(&'s self, host: &'s str) -> HostScope<'s> {
+        let play = PlayScope::of(self.play, self.planned, &self.lists);
+        HostScope { play: Some(play), ..HostScope::new(self.run, &self.store, host) }
+    }
+
+    /// Returns the variables of each host of the play.
+    pub(crate) fn scopes(&self) -> impl Iterator<Item = HostScope<'_>> {
+        self.planned.hosts.iter().map(|host| self.scope(host))
+    }
+}

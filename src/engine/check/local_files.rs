@@ -1,0 +1,217 @@
+//! Static checks of local files that tasks name.
+
+use std::borrow::Cow;
+use std::path::PathBuf;
+
+use parking_lot::Mutex;
+use serde_json::Value;
+
+use crate::ansible::{Ansible, Variables};
+use crate::engine::run::nodes::placed;
+use crate::engine::run::prepared::{Planned, Run};
+use crate::engine::run::scope::HostScope;
+use crate::inventory::{Entry, Node, NodeValue, Problem};
+use crate::modules::arguments::{is_template, written};
+use crate::modules::{self, Row, Shape};
+use crate::playbook::{Directives, Scope, Task, Templates, Variable};
+
+use super::before_play::BeforePlay;
+use super::role_files;
+use super::set_by_tasks::SetByTasks;
+use super::walk::each_with_directives;
+
+/// Finds problems with local files that tasks name, before any host is contacted. Templates are rendered as far as the operator's input allows.
+pub(crate) fn problems(run: &Run) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let late = SetByTasks::of(run);
+    for (play, planned) in run.each_play() {
+        let before = BeforePlay::of(run, play, planned);
+        each_with_directives(play, &mut |task, chain| {
+            if let Some(row) = modules::find(&task.module).filter(|row| row.preflight_local.is_some()) {
+                let check = TaskFiles { run, planned, task, row, chain, late: &late };
+                problems.extend(check.on_all_hosts(&before));
+            }
+        });
+    }
+    problems
+}
+
+/// The check of one task that names local files.
+struct TaskFiles<'c> {
+    run: &'c Run,
+    planned: &'c Planned,
+    task: &'c Task,
+    row: &'static Row,
+    chain: &'c [&'c Directives],
+    late: &'c SetByTasks,
+}
+
+impl TaskFiles<'_> {
+    /// Checks each set of arguments that the task has: a template may name a different file for each host.
+    fn on_all_hosts(&self, before: &BeforePlay<'_>) -> Vec<Problem> {
+        let mut problems = Vec::new();
+        let mut seen: Vec<Value> = Vec::new();
+        let mut used: Option<Vec<Used>> = None;
+        let without_host = self.planned.hosts.is_empty().then(|| before.scope(""));
+        for scope in before.scopes().chain(without_host) {
+            let scope = HostScope { chain: self.chain.get(1..).unwrap_or_default(), ..scope };
+            // Most hosts share the variables that the arguments use.
+            if used.as_ref().is_some_and(|used| used.iter().all(|one| one.is_same_in(&scope))) {
+                continue;
+            }
+            let watched = Watched { scope: &scope, used: Mutex::default() };
+            let args = self.arguments(&watched);
+            let json = args.to_json();
+            if !seen.contains(&json) {
+                problems.extend(self.with_arguments(&args, &scope));
+                seen.push(json);
+            }
+            used = Some(watched.used.into_inner());
+        }
+        problems
+    }
+
+    fn arguments(&self, scope: &dyn Scope) -> Node {
+        let mut args = filled(self.run, written(self.task, self.row), scope);
+        as_numbers_were_written(&mut args, self.row, scope, self.late);
+        let role = self.chain.iter().rev().find_map(|directives| directives.role.as_deref());
+        role_files::in_written(self.row, role, &mut args);
+        args
+    }
+
+    fn with_arguments(&self, args: &Node, scope: &HostScope<'_>) -> Vec<Problem> {
+        let folder = &self.planned.folder;
+        let templates = &self.run.templates;
+        let mut found = self.row.preflight_local.map(|check| check(args, folder)).unwrap_or_default();
+        found.extend(modules::locked_source(self.row, args, folder, templates.vault()));
+        found.extend(modules::template::malformed(self.row, args, folder, templates));
+        // A task that is skipped may lack what its arguments need.
+        if !found.is_empty() && self.is_skipped(scope) {
+            found.clear();
+        }
+        found
+    }
+
+    fn is_skipped(&self, scope: &HostScope<'_>) -> bool {
+        let mut conditions = scope.chain.iter().flat_map(|directives| &directives.when);
+        conditions.any(|one| matches!(self.run.templates.holds(std::slice::from_ref(one), scope), Ok(false)))
+    }
+}
+
+/// What the arguments of a task have asked the variables of one host, with the answer.
+enum Used {
+    Variable(String, Option<Variable>),
+    Names(Vec<String>),
+}
+
+impl Used {
+    fn is_same_in(&self, scope: &dyn Scope) -> bool {
+        match self {
+            Self::Names(names) => *names == scope.names(),
+            Self::Variable(name, value) => match (value, scope.get(name)) {
+                (None, None) => true,
+                (Some(Variable::Source(one)), Some(Variable::Source(other))) => one.is_same(&other),
+                (Some(Variable::Data(one)), Some(Variable::Data(other))) => *one == other,
+                _ => false,
+            },
+        }
+    }
+}
+
+/// The variables of a host, and which of them have been used.
+struct Watched<'s> {
+    scope: &'s HostScope<'s>,
+    used: Mutex<Vec<Used>>,
+}
+
+impl Scope for Watched<'_> {
+    fn get(&self, name: &str) -> Option<Variable> {
+        let value = self.scope.get(name);
+        self.used.lock().push(Used::Variable(name.to_owned(), value.clone()));
+        value
+    }
+
+    fn names(&self) -> Vec<String> {
+        let names = self.scope.names();
+        self.used.lock().push(Used::Names(names.clone()));
+        names
+    }
+
+    fn alike(&self) -> Vec<String> {
+        // Undefined names are reported elsewhere, or may be defined by then.
+        Vec::new()
+    }
+
+    fn folders(&self) -> Vec<PathBuf> {
+        self.scope.folders()
+    }
+
+    fn hosts(&self, pattern: &str) -> Option<Vec<String>> {
+        self.scope.hosts(pattern)
+    }
+
+    fn ansible(&self) -> Option<&Ansible> {
+        self.scope.ansible()
+    }
+
+    fn of_host(&self, name: &str) -> Option<Variables> {
+        self.get("hostvars");
+        self.scope.of_host(name)
+    }
+
+    fn decrypted(&self, text: &str) -> Option<Result<String, String>> {
+        self.scope.decrypted(text)
+    }
+}
+
+/// Returns the arguments with their templates rendered where possible. An argument that turns out to be `omit` is left out.
+fn filled(run: &Run, mut args: Node, scope: &dyn Scope) -> Node {
+    let NodeValue::Mapping(entries) = &mut args.value else { return args };
+    entries.retain_mut(|entry| {
+        if let NodeValue::Sequence(items) = &mut entry.value.value {
+            items.iter_mut().for_each(|item| *item = filled(run, item.clone(), scope));
+        }
+        let Some(text) = entry.value.as_str().filter(|text| is_template(text)) else { return true };
+        // Facts are known only during the run, so a `default` for a missing one says nothing yet.
+        if !Templates::names_in(text, false).facts.is_empty() {
+            return true;
+        }
+        match run.templates.value(&entry.value, scope) {
+            Ok(Value::Null) if text.contains("omit") => return false,
+            Ok(value @ (Value::String(_) | Value::Array(_) | Value::Object(_))) => {
+                entry.value = placed(&entry.value.place, value);
+            }
+            // The value is not known yet, or is not text. It is checked during the run.
+            Ok(_) | Err(_) => {}
+        }
+        true
+    });
+    args
+}
+
+/// Replaces templates that are nothing but a variable's name with the number in that variable, where an argument is text. The number keeps the text
+/// that was written, part of which the plain number has lost.
+fn as_numbers_were_written(args: &mut Node, row: &Row, scope: &dyn Scope, late: &SetByTasks) {
+    let NodeValue::Mapping(entries) = &mut args.value else { return };
+    let is_text = |entry: &&mut Entry| row.argument(&entry.key).is_some_and(|argument| argument.shape == Shape::Text);
+    for entry in entries.iter_mut().filter(is_text) {
+        if let Some(number) = number_behind(&entry.value, scope, late) {
+            entry.value = number;
+        }
+    }
+}
+
+/// Returns the number that the operator gave a variable, if the template is nothing but that variable's name and no task sets it.
+fn number_behind(node: &Node, scope: &dyn Scope, late: &SetByTasks) -> Option<Node> {
+    let mut node = Cow::Borrowed(node);
+    // The greatest depth of a template.
+    for _ in 0..40 {
+        let name = node.as_str()?.trim().strip_prefix("{{")?.strip_suffix("}}")?.trim();
+        let Some(Variable::Source(behind)) = scope.get(name).filter(|_| !late.contains(name)) else { return None };
+        if matches!(behind.value, NodeValue::Int(..) | NodeValue::Float(..)) {
+            return Some(behind);
+        }
+        node = Cow::Owned(behind);
+    }
+    None
+}

@@ -1,0 +1,108 @@
+//! Finds the hosts of each play.
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use crate::engine::run::nodes::as_text;
+use crate::engine::run::prepared::{Planned, Run};
+use crate::engine::run::scope::{HostScope, Lists, PlayScope};
+use crate::engine::run::store::Store;
+use crate::engine::run::vars_files::VarsFiles;
+use crate::inventory::{Limit, Place, Problem, Source, UnknownNames, Warning};
+use crate::playbook::{HostOrder, Play};
+
+use super::variable_files::files_of_play;
+
+/// Finds the hosts of each play.
+pub(crate) fn plan(run: &Run) -> Result<(Vec<Planned>, Vec<String>), Vec<Problem>> {
+    let (mut problems, mut found, mut plays) = (Vec::new(), Vec::new(), Vec::new());
+    let limit = match &run.options.limit {
+        Some(text) => match Limit::from_text(text, run.inventory(), &mut found) {
+            Ok(limit) => limit,
+            Err(error) => {
+                let source = Source::new("<--limit>", text.as_str());
+                return Err(vec![Problem::new(&Place::new(&source, 0, text.len()), error.to_string())]);
+            }
+        },
+        None => None,
+    };
+    for play in &run.playbook.plays {
+        match plan_play(run, play, limit.as_ref(), &mut found) {
+            Ok(planned) => plays.push(planned),
+            Err(problem) => problems.push(problem),
+        }
+    }
+    if problems.is_empty() { Ok((plays, found.into_iter().map(warning_text).collect())) } else { Err(problems) }
+}
+
+/// Finds the hosts of a play again, after tasks have added some.
+pub(crate) fn planned_again(run: &Run, play: &Play) -> Result<Planned, Problem> {
+    let mut found = Vec::new();
+    let limit = run.options.limit.as_deref().and_then(|text| Limit::from_text(text, run.inventory(), &mut found).ok());
+    let mut planned = plan_play(run, play, limit.flatten().as_ref(), &mut found)?;
+    let (files, problems) = files_of_play(run, play, &planned, &mut HashMap::new());
+    planned.files = files;
+    problems.into_iter().next().map_or(Ok(planned), Err)
+}
+
+pub(crate) fn plan_play(
+    run: &Run,
+    play: &Play,
+    limit: Option<&Limit>,
+    found: &mut Vec<Warning>,
+) -> Result<Planned, Problem> {
+    let (store, lists, files) = (Store::default(), Lists::default(), VarsFiles::default());
+    let vars = play.directives.vars.as_slice();
+    let folder = folder_of(run, play);
+    let scope = PlayScope { name: "", folder: &folder, vars, files: &files, lists: &lists, turn: None };
+    let scope = HostScope { play: Some(scope), ..HostScope::new(run, &store, "") };
+    let pattern = match run.templates.value(&play.hosts, &scope)? {
+        Value::String(pattern) => pattern,
+        Value::Array(parts) => parts.iter().map(|part| part.as_str().unwrap_or_default()).collect::<Vec<_>>().join(","),
+        other => return Err(Problem::new(&play.hosts.place, format!("`hosts` must be a pattern, not {other}"))),
+    };
+    let selected = run.inventory().select(&pattern, limit, UnknownNames::Warn, found);
+    let selected = selected.map_err(|error| Problem::new(&play.hosts.place, error.to_string()))?;
+    let mut hosts: Vec<String> = selected.into_iter().map(ToOwned::to_owned).collect();
+    order(&mut hosts, play.order);
+    let name = play.name.as_ref().and_then(|node| run.templates.value(node, &scope).ok());
+    let name = name.map(|value| as_text(&value));
+    let skipped = hosts.is_empty().then(|| match limit {
+        Some(_) => format!("no host of `{pattern}` is within --limit"),
+        None => format!("`{pattern}` matches no host"),
+    });
+    Ok(Planned { name: name.unwrap_or(pattern), hosts, skipped, files: VarsFiles::default(), folder })
+}
+
+/// Returns the folder of the playbook that contains a play. One that comes with the program has none.
+pub(crate) fn folder_of(run: &Run, play: &Play) -> PathBuf {
+    let file = &play.place.source.name;
+    match file.parent() {
+        Some(parent) if *file != run.options.playbook && file.is_file() => Path::new(".").join(parent),
+        _ => run.options.playbook_dir(),
+    }
+}
+
+fn order(hosts: &mut [String], order: HostOrder) {
+    match order {
+        HostOrder::Inventory => {}
+        HostOrder::ReverseInventory => hosts.reverse(),
+        HostOrder::Sorted => hosts.sort_unstable(),
+        HostOrder::ReverseSorted => hosts.sort_unstable_by(|a, b| b.cmp(a)),
+        HostOrder::Shuffle => {
+            use std::hash::{BuildHasher as _, RandomState};
+            // A hash with a fresh random key puts the names in random order.
+            let chance = RandomState::new();
+            hosts.sort_by_cached_key(|host| chance.hash_one(host));
+        }
+    }
+}
+
+fn warning_text(warning: Warning) -> String {
+    match warning.place {
+        Some(place) => format!("{place}: {}", warning.message),
+        None => warning.message,
+    }
+}

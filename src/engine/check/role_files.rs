@@ -1,0 +1,78 @@
+//! Files of the control machine that tasks of a role name: they are looked for in the role first.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::{Map, Value};
+
+use crate::inventory::{Node, NodeValue, ScalarStyle, looks};
+use crate::modules::script::first_word;
+use crate::modules::{NamedBy, RoleFile, Row};
+use crate::playbook::Role;
+
+/// Returns the role's file of that name, if it has one.
+fn find(role: &Role, folder: &str, name: &str) -> Option<PathBuf> {
+    if name.is_empty() || Path::new(name).is_absolute() || name.starts_with('~') {
+        return None;
+    }
+    let folders =
+        [role.path.join(folder), role.path.join("tasks").join(folder), role.path.join("tasks"), role.path.clone()];
+    // A slash at the end means the contents of a folder.
+    let slash = if name.ends_with('/') { "/" } else { "" };
+    let found = folders.iter().map(|folder| folder.join(name)).find(|path| looks::at(path, Path::exists))?;
+    let found = looks::at(&found, |found| std::path::absolute(found).unwrap_or_else(|_| found.to_path_buf()));
+    Some(PathBuf::from(format!("{}{slash}", found.to_string_lossy().trim_end_matches('/'))))
+}
+
+/// Returns what a text becomes if the role has the file that it names. A command line keeps the words behind the name.
+fn found(role: &Role, file: &RoleFile, text: &str) -> Option<String> {
+    let path = |name: &str| Some(find(role, file.folder, name)?.to_string_lossy().into_owned());
+    match file.named_by {
+        NamedBy::FirstWord => {
+            let (name, rest) = first_word(text)?;
+            Some(format!("{}{rest}", shlex::try_quote(&path(&name)?).ok()?))
+        }
+        NamedBy::Value | NamedBy::Fields(_) => path(text),
+    }
+}
+
+/// Replaces the name of a local file in rendered arguments by the path of the role's file.
+pub(crate) fn in_arguments(row: &Row, role: Option<&Role>, args: &mut Map<String, Value>) {
+    let Some(role) = role else { return };
+    if args.get("remote_src").and_then(Value::as_bool) == Some(true) {
+        return;
+    }
+    for file in row.role_files {
+        let replace = |value: &mut Value| {
+            if let Some(new) = value.as_str().and_then(|text| found(role, file, text)) {
+                *value = Value::from(new);
+            }
+        };
+        match (args.get_mut(file.argument), file.named_by) {
+            (Some(Value::Object(fields)), NamedBy::Fields(key)) => {
+                let fields = fields.values_mut().filter_map(Value::as_object_mut);
+                fields
+                    .filter(|field| !field.contains_key("content"))
+                    .filter_map(|field| field.get_mut(key))
+                    .for_each(replace);
+            }
+            (Some(value), NamedBy::Value | NamedBy::FirstWord) => replace(value),
+            _ => {}
+        }
+    }
+}
+
+/// Replaces the name of a local file in arguments as written by the path of the role's file, for checks before the run.
+pub(crate) fn in_written(row: &Row, role: Option<&Role>, args: &mut Node) {
+    let Some(role) = role else { return };
+    if matches!(args.get("remote_src").map(|node| &node.value), Some(NodeValue::Bool(true))) {
+        return;
+    }
+    let NodeValue::Mapping(entries) = &mut args.value else { return };
+    for file in row.role_files.iter().filter(|file| !matches!(file.named_by, NamedBy::Fields(_))) {
+        for entry in entries.iter_mut().filter(|entry| entry.key == file.argument) {
+            if let Some(new) = entry.value.as_str().and_then(|value| found(role, file, value)) {
+                entry.value.value = NodeValue::String(new, ScalarStyle::Quoted);
+            }
+        }
+    }
+}

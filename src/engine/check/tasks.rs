@@ -1,0 +1,239 @@
+//! Static checks of tasks, handlers and rolling plays, and of the names of tasks and tags on the command line.
+
+use std::cell::LazyCell;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use jiff::Zoned;
+
+use crate::engine::run::nodes::texts_of;
+use crate::engine::run::prepared::Run;
+use crate::engine::run::window::window_end;
+use crate::inventory::{Node, NodeValue, Place, Problem, Source};
+use crate::modules::arguments::{check_args, is_template};
+use crate::modules::{self, AllGuards, table};
+use crate::playbook::{Directives, Handler, Item, Play, Rolling, Task, TextKind};
+
+use super::problems::{Findings, did_you_mean};
+use super::walk::{action, each_with_directives, starts_at};
+use super::{defaults, doubts, must_succeed, turns};
+
+/// Finds problems with tasks, handlers and rolling plays, and with the names on the command line. Also returns what is wrong with the arguments of tasks
+/// that the run may skip.
+pub(crate) fn problems(run: &Run) -> Findings {
+    let (mut problems, mut doubts) = (Vec::new(), Vec::new());
+    let mut found_start = run.options.start_at.is_none();
+    let mut names = Vec::new();
+    for play in &run.playbook.plays {
+        let handlers = LazyCell::new(|| names_of_handlers(play));
+        each_with_directives(play, &mut |task, chain| {
+            let is_apart = !Arc::ptr_eq(&task.place.source, &play.place.source);
+            let is_optional = is_apart && doubts::may_be_skipped(task, chain);
+            if is_optional { &mut doubts } else { &mut problems }.extend(with_defaults(task, chain));
+            if !task.directives.notify.is_empty() {
+                problems.extend(handlers.iter().flat_map(|known| unknown_handlers(known, task)));
+            }
+        });
+        problems.extend(rolling(play, &run.guards));
+        problems.extend(turns::on_paper(play));
+        problems.extend(must_succeed::on_paper(play));
+        play.each_task(&mut |task| {
+            found_start |= run.options.start_at.as_deref().is_some_and(|name| starts_at(task, name));
+            names.extend(task.name.as_ref().and_then(Node::as_str).map(ToOwned::to_owned));
+        });
+    }
+    if let Some(name) = run.options.start_at.as_ref().filter(|_| !found_start) {
+        let mut problem = Problem::new(&command_line("<--start-at-task>", name), format!("there is no task `{name}`"));
+        problem.help = did_you_mean(name, names.iter().map(String::as_str));
+        problems.push(problem);
+    }
+    problems.extend(unknown_tags(run));
+    Findings { problems, doubts }
+}
+
+/// Finds problems with a task that `by` includes during the run: the same rules hold as for the tasks of the playbook.
+pub(crate) fn included(play: &Play, by: &Task, task: &Task, chain: &[&Directives]) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    if !doubts::may_be_skipped(task, chain) {
+        problems.extend(with_defaults(task, chain).into_iter().chain(doubts::no_module(task)));
+    }
+    problems.extend(turns::one(play, task, chain, Some(by)));
+    problems.extend(must_succeed::one(task, chain));
+    problems
+}
+
+/// Finds problems with the arguments of a task, including those that it gets by default.
+pub(crate) fn with_defaults(task: &Task, chain: &[&Directives]) -> Vec<Problem> {
+    let full = modules::find(&task.module).map(|row| defaults::applied(task, row, chain));
+    one(full.as_deref().unwrap_or(task))
+}
+
+fn command_line(option: &str, text: &str) -> Place {
+    Place::new(&Source::new(option, text), 0, text.len())
+}
+
+/// Finds problems with the module that a task calls, and with its arguments.
+fn one(task: &Task) -> Vec<Problem> {
+    let Some(row) = modules::find(&task.module) else {
+        let mut problem = Problem::new(&task.module_place, format!("unknown module `{}`", task.module));
+        problem.help = did_you_mean(&task.module, table::vocabulary().modules);
+        return vec![problem];
+    };
+    let mut problems = check_args(task, row);
+    if row.name == "meta" && !is_template(action(task)) && !modules::meta::ACTIONS.contains(&action(task)) {
+        let mut problem = Problem::new(&task.args.place, format!("meta has no action `{}`", action(task)));
+        problem.help = did_you_mean(action(task), modules::meta::ACTIONS.iter().copied())
+            .or_else(|| Some(format!("it has: {}", modules::meta::ACTIONS.join(", "))));
+        problems.push(problem);
+    }
+    problems
+}
+
+/// Finds handlers that a task notifies and the play does not have. Names with templates are checked during the run. The parser has the same words
+/// for what it finds, so that each fault is reported once.
+fn unknown_handlers(known: &[String], task: &Task) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for node in &task.directives.notify {
+        for one in node.as_sequence().unwrap_or(std::slice::from_ref(node)) {
+            let Some(name) = one.as_str().filter(|name| !is_template(name) && !known.iter().any(|known| known == name))
+            else {
+                continue;
+            };
+            let mut problem = Problem::new(&one.place, format!("the play has no handler `{name}`"));
+            problem.help = did_you_mean(name, known.iter().map(String::as_str));
+            problems.push(problem);
+        }
+    }
+    problems
+}
+
+/// Returns the names to which the play's handlers listen; `None` if that is only known during the run.
+fn names_of_handlers(play: &Play) -> Option<Vec<String>> {
+    let known: Vec<String> = play.all_handlers().into_iter().flat_map(names_of).collect();
+    let is_open = play.is_open() || known.iter().any(|name| is_template(name));
+    (!is_open).then_some(known)
+}
+
+fn names_of(handler: &Handler) -> Vec<String> {
+    let name = handler.task.name.as_ref().and_then(Node::as_str).unwrap_or(&handler.task.module).to_owned();
+    let role = handler.around.iter().rev().find_map(|directives| directives.role.as_ref());
+    let full = role.map(|role| format!("{} : {name}", role.name));
+    std::iter::once(name).chain(full).chain(handler.listen.iter().cloned()).collect()
+}
+
+fn rolling(play: &Play, guards: &AllGuards) -> Vec<Problem> {
+    let Some(rolling) = &play.rolling else { return Vec::new() };
+    let mut problems: Vec<Problem> = until(rolling).into_iter().collect();
+    if guards.find(&rolling.guard).is_none() {
+        let known: Vec<&str> = guards.names().collect();
+        let mut problem = Problem::new(&rolling.place, format!("there is no guard `{}`", rolling.guard));
+        problem.help = did_you_mean(&rolling.guard, known.iter().copied())
+            .or_else(|| Some(format!("guards: {}", known.join(", "))));
+        problems.push(problem);
+    }
+    if let Some(serial) = play.serial.as_ref().filter(|serial| !is_one(serial)) {
+        let message = "a rolling play takes one host at a time, so `serial` can only be 1";
+        problems.push(Problem::new(&serial.place, message).related(&rolling.place, "rolling here"));
+    }
+    problems
+}
+
+fn is_one(node: &Node) -> bool {
+    match &node.value {
+        NodeValue::Int(number, _) => *number == 1,
+        NodeValue::String(text, _) => text.trim() == "1",
+        _ => false,
+    }
+}
+
+/// Finds tags on the command line that no task has. Ansible would silently run nothing.
+fn unknown_tags(run: &Run) -> Vec<Problem> {
+    let mut known: BTreeSet<&str> = ["all", "always", "never", "tagged", "untagged"].into();
+    if run.playbook.plays.iter().any(Play::is_open) {
+        return Vec::new();
+    }
+    for play in &run.playbook.plays {
+        for handler in play.all_handlers() {
+            let around = handler.around.iter().chain([&handler.task.directives]);
+            known.extend(around.flat_map(|directives| &directives.tags).map(String::as_str));
+        }
+        known.extend(play.directives.tags.iter().map(String::as_str));
+        for section in [&play.pre_tasks, &play.tasks, &play.post_tasks] {
+            tags_of(section, &mut known);
+        }
+    }
+    let asked = run.options.tags.only.iter().map(|tag| ("<--tags>", tag));
+    let asked = asked.chain(run.options.tags.skip.iter().map(|tag| ("<--skip-tags>", tag)));
+    asked
+        .filter(|(_, tag)| !known.contains(tag.as_str()))
+        .map(|(option, tag)| {
+            let mut problem = Problem::new(&command_line(option, tag), format!("no task has the tag `{tag}`"));
+            problem.help = did_you_mean(tag, known.iter().copied());
+            problem
+        })
+        .collect()
+}
+
+fn tags_of<'p>(items: &'p [Item], known: &mut BTreeSet<&'p str>) {
+    for item in items {
+        match item {
+            Item::Task(task) => {
+                known.extend(task.directives.tags.iter().map(String::as_str));
+                if let Some(include) = &task.include {
+                    known.extend(include.apply.tags.iter().map(String::as_str));
+                    include.known.iter().for_each(|block| tags_of(&block.block, known));
+                }
+            }
+            Item::Block(block) => {
+                known.extend(block.directives.tags.iter().map(String::as_str));
+                for list in [&block.block, &block.rescue, &block.always] {
+                    tags_of(list, known);
+                }
+            }
+        }
+    }
+}
+
+/// Returns why a task can only fail: its module, its arguments, or a template that is only rendered when the module has ended.
+pub(crate) fn flaw(run: &Run, task: &Task, chain: &[&Directives]) -> Option<Problem> {
+    doubts::no_module(task)
+        .or_else(|| with_defaults(task, chain).into_iter().next())
+        .or_else(|| in_late_conditions(run, task))
+        .or_else(|| in_notify(run, chain))
+}
+
+fn in_late_conditions(run: &Run, task: &Task) -> Option<Problem> {
+    let judging = task.changed_when.iter().chain(&task.failed_when).flatten();
+    let mut conditions = judging.chain(&task.until).chain(&task.loop_control.break_when);
+    conditions.find_map(|condition| in_text(run, &condition.text, &condition.place, TextKind::Expression))
+}
+
+fn in_notify(run: &Run, chain: &[&Directives]) -> Option<Problem> {
+    let mut names = Vec::new();
+    for node in chain.iter().flat_map(|directives| &directives.notify) {
+        texts_of(node, &mut names);
+    }
+    names.iter().find_map(|(text, place)| in_text(run, text, place, TextKind::Value))
+}
+
+fn in_text(run: &Run, text: &str, place: &Place, kind: TextKind) -> Option<Problem> {
+    let own = run.templates.faults_in(text, place, kind).into_iter().next();
+    own.or_else(|| run.doubts.iter().find(|doubt| is_about(doubt, place)).cloned())
+}
+
+/// Whether a problem was found in this text, or in a variable that it uses.
+fn is_about(problem: &Problem, text: &Place) -> bool {
+    let related = problem.related.as_ref().map(|(place, _)| place);
+    [Some(&problem.place), related].into_iter().flatten().any(|place| {
+        place.source.name == text.source.name && (text.start..=text.end).contains(&place.start) && place.end <= text.end
+    })
+}
+
+/// Static check of `until:`: returns its problem, if there is one.
+fn until(rolling: &Rolling) -> Option<Problem> {
+    let node = rolling.until.as_ref()?;
+    let text = node.as_str().filter(|text| !is_template(text))?;
+    window_end(text, &Zoned::now())
+        .err()
+        .map(|why| Problem::new(&node.place, why).help("put it in quotes: YAML reads 04:00 as a number of minutes"))
+}

@@ -1,0 +1,67 @@
+//! Visits the tasks of a play, and reads what they are.
+
+use crate::inventory::Node;
+use crate::modules::arguments::FREE_FORM;
+use crate::playbook::{Directives, Handler, Item, Play, Task, was_called};
+
+/// Calls `act` for every task and handler of the play, with the directives that apply to it: the play's, its blocks' and its own.
+pub(crate) fn each_with_directives<'p>(play: &'p Play, act: &mut dyn FnMut(&'p Task, &[&'p Directives])) {
+    let chain = [&play.directives];
+    for section in play.sections() {
+        each_item_with_directives(section, &chain, act);
+    }
+    for handler in &play.handlers {
+        act(&handler.task, &handler_chain(play, handler));
+    }
+}
+
+/// Visits each task of a list, with the directives that apply to it; `chain` has those around the list.
+pub(crate) fn each_item_with_directives<'p>(
+    items: &'p [Item],
+    chain: &[&'p Directives],
+    act: &mut dyn FnMut(&'p Task, &[&'p Directives]),
+) {
+    for item in items {
+        match item {
+            Item::Task(task) => {
+                act(task, &within(chain, &task.directives));
+                if let Some(include) = &task.include {
+                    for block in &include.known {
+                        let chain: Vec<&Directives> =
+                            chain.iter().copied().chain([&include.apply, &block.directives]).collect();
+                        each_item_with_directives(&block.block, &chain, act);
+                    }
+                }
+            }
+            Item::Block(block) => {
+                for list in [&block.block, &block.rescue, &block.always] {
+                    each_item_with_directives(list, &within(chain, &block.directives), act);
+                }
+            }
+        }
+    }
+}
+
+/// Whether `--start-at-task` selects a task: by its name as written, with `*` and `?` as wildcards.
+pub(crate) fn starts_at(task: &Task, name: &str) -> bool {
+    let own = task.name.as_ref().and_then(Node::as_str).unwrap_or(&task.module);
+    // A task of a role is shown with the role's name before its own.
+    let name = name.split_once(" : ").map_or(name, |(_, name)| name);
+    own == name || was_called(own, name) || wildmatch::WildMatch::new(name).matches(own)
+}
+
+/// Returns the action that a `meta` task names.
+pub(crate) fn action(task: &Task) -> &str {
+    let named = |key| task.args.get(key).and_then(crate::inventory::Node::as_str);
+    named(FREE_FORM).or_else(|| named("action")).unwrap_or_default().trim()
+}
+
+/// Returns the directives that apply inside a block or task: those around it, then its own.
+pub(crate) fn within<'p>(around: &[&'p Directives], own: &'p Directives) -> Vec<&'p Directives> {
+    [around, &[own]].concat()
+}
+
+/// Returns the directives that apply to a handler, the play's first.
+pub(crate) fn handler_chain<'p>(play: &'p Play, handler: &'p Handler) -> Vec<&'p Directives> {
+    std::iter::once(&play.directives).chain(&handler.around).chain([&handler.task.directives]).collect()
+}

@@ -1,0 +1,236 @@
+//! The hosts that go through a play together, task by task.
+
+pub(crate) mod handlers;
+pub(crate) mod included;
+pub(crate) mod meta;
+pub(crate) mod next;
+pub(crate) mod results;
+pub(crate) mod start;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use serde_json::Value;
+
+use crate::engine::cluster::asker::Asker;
+use crate::engine::cluster::fleet::PlayHosts;
+use crate::engine::live::context::Engine;
+use crate::engine::live::hosts::{Blame, HostState};
+use crate::engine::run::halt::{Break, Halt};
+use crate::engine::run::prepared::Planned;
+use crate::engine::run::round::Turn;
+use crate::events::{Fault, Kind};
+use crate::playbook::{Handler, Play, Role};
+
+use super::at_work::{Started, Work};
+use super::course::Course;
+use super::ends::Ends;
+use super::steps::Steps;
+
+/// One batch of hosts on its way through a play.
+pub(crate) struct Batch<'b> {
+    pub(crate) engine: &'b Engine<'b>,
+    pub(crate) play: &'b Play,
+    pub(crate) planned: &'b Planned,
+    /// The turn of the batch's host, in a rolling play.
+    pub(crate) turn: Option<&'b Turn<'b>>,
+    /// All hosts of the batch, including those that failed in earlier plays: they keep their place, as in Ansible.
+    pub(crate) slots: Vec<String>,
+    /// The handlers that each host has notified, by their position in the play.
+    pub(crate) notified: BTreeMap<String, BTreeSet<usize>>,
+    /// The handlers that each host has notified and that have not run there yet.
+    pub(crate) owed: BTreeSet<(usize, String)>,
+    /// The handlers of the play, and those of roles that were included since.
+    pub(crate) handlers: Vec<&'b Handler>,
+    /// The rendered names of the handlers.
+    pub(crate) handler_names: Vec<String>,
+    /// Whether each host goes through the play at its own pace.
+    pub(crate) is_free: bool,
+    /// Included roles whose variables all tasks see.
+    pub(crate) roles: Vec<Arc<Role>>,
+    /// The roles that each host has run because another role depends on them, by host and identity.
+    pub(crate) needed: HashMap<(String, String), Arc<Role>>,
+    /// The last failed task of each host and its result, for `rescue`.
+    pub(crate) failures: HashMap<String, LastFailure>,
+}
+
+/// The last task that failed on a host.
+pub(crate) struct LastFailure {
+    /// `ansible_failed_task`.
+    pub(crate) task: Value,
+    /// `ansible_failed_result`.
+    pub(crate) result: Value,
+    /// The next step that the failure names.
+    pub(crate) next: Option<String>,
+}
+
+/// How a batch has ended, if the run did not halt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum BatchEnd {
+    /// The next batch may start.
+    Done,
+    /// `meta: end_play`.
+    PlayEnded,
+    /// All of its hosts have failed or become unreachable, so nothing more may run.
+    AllLost,
+}
+
+impl<'b> Batch<'b> {
+    pub(crate) fn new(
+        engine: &'b Engine<'b>,
+        play: &'b Play,
+        planned: &'b Planned,
+        turn: Option<&'b Turn<'b>>,
+        slots: Vec<String>,
+    ) -> Self {
+        let mut batch = Self {
+            engine,
+            play,
+            planned,
+            turn,
+            slots,
+            notified: BTreeMap::new(),
+            owed: BTreeSet::new(),
+            handlers: play.handlers.iter().collect(),
+            handler_names: Vec::new(),
+            is_free: false,
+            roles: play.roles.clone(),
+            needed: HashMap::new(),
+            failures: HashMap::new(),
+        };
+        batch.name_handlers(0);
+        batch.is_free = batch.strategy().is_some_and(|strategy| strategy != "linear");
+        batch
+    }
+
+    /// Returns the play's `strategy:`. In a rolling play, it changes nothing.
+    fn strategy(&self) -> Option<String> {
+        let node = self.play.strategy.as_ref().filter(|_| self.turn.is_none())?;
+        let value = self.hosts().keyword(node).ok()?;
+        value.as_str().map(|name| name.rsplit('.').next().unwrap_or(name).to_owned())
+    }
+
+    /// Returns the hosts of the play, as tasks see them at this point.
+    pub(crate) fn hosts(&self) -> PlayHosts<'b> {
+        let mut hosts = PlayHosts::with_batch(self.engine, self.play, self.planned, &self.slots);
+        hosts.turn = self.turn;
+        hosts.lists.roles.clone_from(&self.roles);
+        hosts
+    }
+
+    /// Takes the batch through the play.
+    pub(crate) async fn run(mut self) -> Result<BatchEnd, Halt> {
+        let end = self.perform().await;
+        let states = &self.engine.hosts;
+        let are_all_lost = self.slots.iter().all(|host| states.of(host).is_lost_in_batch());
+        for host in &self.slots {
+            states.update(host, HostState::after_batch);
+        }
+        match end {
+            Err(Break::Run(halt)) => Err(halt),
+            _ if are_all_lost => Ok(BatchEnd::AllLost),
+            Err(Break::Play) => Ok(BatchEnd::PlayEnded),
+            Ok(()) | Err(Break::Batch) => Ok(BatchEnd::Done),
+        }
+    }
+
+    /// Runs the whole play: each section, then its handlers.
+    pub(crate) async fn perform(&mut self) -> Result<(), Break> {
+        let mut course = Course::new(Steps::of(self.play), &self.slots, self.forces_handlers());
+        let mut work = Work::default();
+        let end = self.go_on(&mut course, &mut work).await;
+        let end = match end {
+            Ok(()) => Ok(()),
+            // Other hosts may still be waiting for their turn or running a task. Their results count, whatever ended the play.
+            Err(stop) => self.wind_up(work, stop).await,
+        };
+        let reported = self.report_left_out(matches!(end, Err(Break::Run(_))));
+        end.and(reported)
+    }
+
+    /// Starts the next task, waits for it and takes in its results, until no host has a task left.
+    async fn go_on(&mut self, course: &mut Course<'b>, work: &mut Work<'b>) -> Result<(), Break> {
+        let mut reported = BTreeSet::new();
+        loop {
+            let alone = self.engine.members.alone();
+            if reported != alone {
+                self.engine.emit(Kind::GoAlone { hosts: alone.iter().cloned().collect() })?;
+                reported.clone_from(&alone);
+                if let Some(goes_on) = work.goes_on().filter(|_| alone.is_empty()) {
+                    self.engine.emit(goes_on)?;
+                }
+            }
+            if let Some(group) = self.next(course, &work.busy(), &alone)? {
+                match self.begin(group, work).await? {
+                    Started::AtWork => {}
+                    Started::Passed(group) => self.move_on(course, &group, &Ends::default()),
+                    Started::Flush(group) => course.flush(&group.hosts),
+                    Started::EndRole(group, hosts) => course.end_role(&group, &hosts),
+                }
+                continue;
+            }
+            if !alone.is_empty() && !work.busy().iter().any(|host| alone.contains(host)) {
+                // The play is over for the host that left a member down.
+                self.wait_for_members(work).await?;
+                continue;
+            }
+            if work.is_empty() {
+                work.finish().await;
+                return Ok(());
+            }
+            let ended = work.next(&self.engine.members).await;
+            let (group, about, ends) = self.take_in(ended)?;
+            if about.once && !alone.is_empty() {
+                course.mark_run_for_all(&group);
+            }
+            self.include(course, &group, &ends);
+            self.move_on(course, &group, &ends);
+            self.engine.members.goes_on()?;
+        }
+    }
+
+    /// Waits for members that are down and may still come back, while the tasks of the other hosts go on.
+    async fn wait_for_members(&self, work: &mut Work<'b>) -> Result<(), Break> {
+        let play_hosts = self.hosts();
+        let asker = Asker::of(play_hosts.fleet()).ok_or_else(|| self.engine.members.left_down())?;
+        let mut settled = Box::pin(asker.settle_last());
+        tokio::select! {
+            biased;
+            end = &mut settled => Ok(end?),
+            () = work.finish() => Ok(settled.await?),
+        }
+    }
+
+    /// Stops giving permission to stop members, and waits for the tasks that are still running.
+    async fn wind_up(&mut self, mut work: Work<'b>, mut stop: Break) -> Result<(), Break> {
+        if !work.is_empty() {
+            self.engine.members.close(&stop);
+        }
+        while !work.is_empty() {
+            let ended = work.next(&self.engine.members).await;
+            stop = match (stop, self.take_in(ended)) {
+                (Break::Run(halt), Err(Break::Run(other))) => halt.joined(other).into(),
+                (_, Err(Break::Run(halt))) => halt.into(),
+                (stop, _) => stop,
+            };
+        }
+        Err(stop)
+    }
+
+    /// Marks a host as failed with `fault`, so that it takes no part in later plays.
+    pub(crate) fn mark_failed(&self, host: &str, fault: Fault, blame: Blame) {
+        self.engine.hosts.update(host, |state| state.after_failure(fault, blame));
+        let next = self.failures.get(host).and_then(|failure| failure.next.clone());
+        self.engine.progress(|progress| progress.advice.extend(next));
+    }
+
+    /// Returns the variables that describe a host's last failure, for use in its `rescue`.
+    pub(crate) fn failure_vars(&self, host: &str) -> serde_json::Map<String, Value> {
+        let mut local = serde_json::Map::new();
+        if let Some(LastFailure { task, result, .. }) = self.failures.get(host) {
+            local.insert("ansible_failed_task".to_owned(), task.clone());
+            local.insert("ansible_failed_result".to_owned(), result.clone());
+        }
+        local
+    }
+}

@@ -1,0 +1,16 @@
+//! Runs the plays: batch by batch, task by task, host by host.
+
+pub(crate) mod at_work;
+pub(crate) mod batch;
+pub(crate) mod closing;
+pub(crate) mod course;
+pub(crate) mod ends;
+pub(crate) mod execute;
+pub(crate) mod naming;
+pub(crate) mod outcome;
+pub(crate) mod rolling;
+pub(crate) mod rounds;
+pub(crate) mod serial;
+pub(crate) mod steps;
+pub(crate) mod task;
+pub(crate) mod worlds;

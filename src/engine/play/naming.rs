@@ -1,0 +1,37 @@
+//! The names of tasks as they are displayed.
+
+use crate::engine::run::nodes::as_text;
+use crate::engine::run::scope::HostScope;
+use crate::inventory::Node;
+use crate::playbook::Task;
+
+/// Returns the task's name after that of its role.
+pub(crate) fn task_name(task: &Task, scope: &HostScope<'_>) -> String {
+    if let Some(role) = task.args.get("name").or_else(|| task.args.get("role")).and_then(Node::as_str)
+        && task.module == "include_role"
+        && task.name.is_none()
+    {
+        return format!("{} : {role}", written_module(task));
+    }
+    let name = own_name(task, scope);
+    match scope.role() {
+        Some(role) => format!("{} : {name}", role.name),
+        None => name,
+    }
+}
+
+/// Returns the task's own name, or as written if it cannot be rendered.
+pub(crate) fn own_name(task: &Task, scope: &HostScope<'_>) -> String {
+    let Some(node) = &task.name else { return written_module(task) };
+    as_text(&scope.render(node).unwrap_or_else(|_| node.to_json()))
+}
+
+/// Returns the name of the task's module as the playbook has it, perhaps with `ansible.builtin.` in front.
+fn written_module(task: &Task) -> String {
+    let place = &task.module_place;
+    let written = place.source.text.get(place.start..place.end).unwrap_or_default().trim_matches(['"', '\'']);
+    let is_it = written.strip_suffix(task.module.as_str()).is_some_and(|prefix| prefix.starts_with("ansible."))
+        // A module of Ansible, whose full name it need not be.
+        || (task.module.contains('.') && task.module.ends_with(written));
+    if is_it { written.to_owned() } else { task.module.clone() }
+}

@@ -1,0 +1,284 @@
+//! Task results as they are registered.
+
+use std::borrow::Cow;
+
+use serde_json::{Map, Value};
+
+use crate::engine::live::library::Inclusion;
+use crate::engine::live::members::NOT_RUN;
+use crate::engine::run::halt::{Halt, cause_of, worst};
+use crate::events::{Cause, Fault, Status, reason};
+use crate::modules::{Failure, Outcome};
+
+/// The text that replaces a result with `no_log`.
+const CENSORED: &str = "hidden because of no_log";
+
+/// How a task, or one item of its loop, ended on one host.
+#[derive(Clone, Debug)]
+pub(crate) struct TaskResult {
+    /// The status of the task.
+    pub(crate) status: Status,
+    /// The kind of failure, if the task failed.
+    pub(crate) fault: Option<Fault>,
+    /// The cause of the failure; for a loop, that of the item whose message counts.
+    pub(crate) cause: Option<Box<Cause>>,
+    /// The result as registered.
+    pub(crate) result: Map<String, Value>,
+    /// What changed, for `--diff`.
+    pub(crate) diff: Vec<crate::events::Diff>,
+    /// The other host that the task ran on, if any.
+    pub(crate) delegated_to: Option<String>,
+    /// The rendered names of the handlers that are called if the whole task changed something.
+    pub(crate) notify: Vec<String>,
+    /// Whether some items of the task's loop did not start because the run is to stop.
+    pub(crate) cut: bool,
+    /// Whether `no_log` hides the result from everything but the playbook.
+    pub(crate) hidden: bool,
+    /// The files that the task includes.
+    pub(crate) included: Vec<Inclusion>,
+}
+
+impl TaskResult {
+    /// Whether the task changed anything.
+    pub(crate) fn changed(&self) -> bool {
+        self.result.get("changed").and_then(Value::as_bool).unwrap_or(false)
+    }
+
+    /// Whether the task failed, ignored or not.
+    pub(crate) fn failed(&self) -> bool {
+        self.result.get("failed").and_then(Value::as_bool).unwrap_or(false)
+    }
+
+    fn of(status: Status, fault: Option<Fault>, result: Map<String, Value>) -> Self {
+        Self {
+            status,
+            fault,
+            cause: None,
+            result,
+            diff: Vec::new(),
+            delegated_to: None,
+            notify: Vec::new(),
+            cut: false,
+            hidden: false,
+            included: Vec::new(),
+        }
+    }
+
+    /// Creates the result from a module's answer.
+    pub(crate) fn from_answer(answer: Result<Outcome, Failure>) -> Self {
+        match answer {
+            Ok(outcome) => {
+                let mut result = start(outcome.changed, false);
+                if let Some(reason) = &outcome.skipped {
+                    result.insert("skipped".to_owned(), Value::from(true));
+                    if !outcome.result.contains_key("msg") && !outcome.result.contains_key("skipped_reason") {
+                        result.insert("skip_reason".to_owned(), Value::from(reason.as_str()));
+                    }
+                }
+                let status = if outcome.skipped.is_some() { Status::Skipped } else { Status::Ok };
+                result.extend(outcome.result);
+                let mut done = Self::of(status, None, with_lines(result));
+                done.diff = outcome.diff;
+                done
+            }
+            Err(failure) if failure.fault == Fault::Unreachable || failure.fault == Fault::HostKey => {
+                Self { cause: Some(failure.cause), ..Self::unreachable(failure.fault, &failure.msg) }
+            }
+            Err(failure) if failure.result.contains_key(NOT_RUN) => {
+                let mut result = start(false, false);
+                result.insert("skipped".to_owned(), Value::from(true));
+                result.insert("skip_reason".to_owned(), Value::from(failure.msg));
+                result.insert(NOT_RUN.to_owned(), Value::from(true));
+                Self::of(Status::Skipped, None, result)
+            }
+            Err(failure) => {
+                let mut result = start(false, true);
+                result.extend(failure.result);
+                result.insert("msg".to_owned(), Value::from(failure.msg));
+                let end = Self::of(Status::Failed, Some(failure.fault), with_lines(result));
+                Self { cause: Some(failure.cause), ..end }
+            }
+        }
+    }
+
+    /// Whether the task is left to do on the host: it failed, or the host was lost, or it did not run since the run stopped.
+    pub(crate) fn is_left_to_do(&self) -> bool {
+        self.result.contains_key(NOT_RUN) || matches!(self.status, Status::Failed | Status::Unreachable)
+    }
+
+    /// Creates the result of a failure before any module ran.
+    pub(crate) fn failure(fault: Fault, msg: impl Into<String>) -> Self {
+        Self::from_answer(Err(Failure::new(fault, msg)))
+    }
+
+    /// Creates the result for an unreachable host.
+    pub(crate) fn unreachable(fault: Fault, msg: &str) -> Self {
+        let mut result = start(false, false);
+        result.insert("unreachable".to_owned(), Value::from(true));
+        result.insert("msg".to_owned(), Value::from(msg));
+        Self::of(Status::Unreachable, Some(fault), result)
+    }
+
+    /// Creates the result of a task that is skipped because a condition does not hold.
+    pub(crate) fn skipped(false_condition: &str) -> Self {
+        let mut result = start(false, false);
+        result.insert("skipped".to_owned(), Value::from(true));
+        result.insert("skip_reason".to_owned(), Value::from("Conditional result was False"));
+        let condition = match false_condition {
+            "false" | "False" => Value::from(false),
+            text => Value::from(text),
+        };
+        result.insert("false_condition".to_owned(), condition);
+        Self::of(Status::Skipped, None, result)
+    }
+
+    /// Creates the result of a loop without items.
+    pub(crate) fn no_items() -> Self {
+        let why = Value::from("No items in the list");
+        let mut result = start(false, false);
+        result.insert("skipped".to_owned(), Value::from(true));
+        result.insert("results".to_owned(), Value::Array(Vec::new()));
+        result.insert("skip_reason".to_owned(), why.clone());
+        result.insert("skipped_reason".to_owned(), why);
+        Self::of(Status::Skipped, None, result)
+    }
+
+    /// Combines the results of a loop's items: changed or failed if any item is, skipped if all are.
+    pub(crate) fn of_items(items: Vec<Self>) -> Self {
+        let failed = items.iter().any(Self::failed);
+        let skipped = items.iter().all(|item| item.status == Status::Skipped);
+        let unreachable = items.iter().find(|item| item.status == Status::Unreachable);
+        let mut result = start(items.iter().any(Self::changed), failed);
+        let (status, msg) = match (unreachable, skipped, failed) {
+            (Some(_), ..) => (Status::Unreachable, "All items completed"),
+            (None, true, _) => (Status::Skipped, "All items skipped"),
+            (None, _, true) => (Status::Failed, "One or more items failed"),
+            _ => (Status::Ok, "All items completed"),
+        };
+        if status == Status::Skipped {
+            result.insert("skipped".to_owned(), Value::from(true));
+        }
+        if let Some(item) = unreachable {
+            result.insert("unreachable".to_owned(), Value::from(true));
+            result.insert("msg".to_owned(), item.result.get("msg").cloned().unwrap_or_default());
+        } else {
+            result.insert("msg".to_owned(), Value::from(msg));
+        }
+        let faults: Vec<Fault> = items.iter().filter_map(|item| item.fault).collect();
+        let mut all = Self::of(status, worst(&faults), Map::new());
+        for item in items {
+            if item.fault.is_some() {
+                all.cause = item.cause;
+            }
+            all.diff.extend(item.diff);
+            all.notify.extend(item.notify);
+            all.included.extend(item.included);
+            all.delegated_to = item.delegated_to;
+            let results = result.entry("results").or_insert_with(|| Value::Array(Vec::new()));
+            if let Value::Array(results) = results {
+                results.push(Value::Object(item.result));
+            }
+        }
+        all.result = result;
+        all
+    }
+
+    /// Marks a loop as cut short because the run stops. The task counts as failed, with this fault unless an item failed itself.
+    pub(crate) fn cut_short(mut self, fault: Fault, why: &str, ended: usize, of: usize) -> Self {
+        let msg = format!("{why}: {ended} of {of} items finished; the rest were not started");
+        self.result.shift_remove("skipped");
+        self.result.insert("failed".to_owned(), Value::from(true));
+        self.result.insert("msg".to_owned(), Value::from(msg));
+        self.status = Status::Failed;
+        self.fault = self.fault.or(Some(fault));
+        self.cut = true;
+        self
+    }
+
+    /// Returns the reason for the result, if it is a failure and may be shown.
+    pub(crate) fn message(&self) -> Cow<'_, str> {
+        if self.hidden { Cow::Borrowed(CENSORED) } else { reason(&self.result).unwrap_or_default() }
+    }
+
+    /// Returns the halt for this failure of a task on the host.
+    pub(crate) fn halt(&self, fault: Fault, host: &str) -> Halt {
+        Halt::summarizing(fault, &cause_of(&self.message(), self.cause.as_deref(), host))
+    }
+
+    /// Returns the cause behind `msg`, if the task has failed.
+    pub(crate) fn own_cause(&self, host: &str) -> Option<Cause> {
+        self.fault?;
+        let message = self.result.get("msg")?.as_str()?;
+        Some(cause_of(message, self.cause.as_deref(), host))
+    }
+
+    /// Returns the reason to stop the run if this result could not be written to the journal. A failure still counts without the journal, and may be
+    /// the graver one.
+    pub(crate) fn unwritten(&self, host: &str, halt: Halt) -> Halt {
+        match self.fault {
+            Some(fault) => self.halt(fault, host).on(host).joined(halt),
+            None => halt,
+        }
+    }
+
+    /// Returns the parts of the result that may be shown.
+    pub(crate) fn shown(&self) -> Map<String, Value> {
+        if !self.hidden {
+            return self.result.clone();
+        }
+        let mut shown = Map::new();
+        shown.insert("censored".to_owned(), Value::from(CENSORED));
+        for key in ["changed", "failed", "skipped", "unreachable"] {
+            if let Some(flag) = self.result.get(key).filter(|value| value.is_boolean()) {
+                shown.insert(key.to_owned(), flag.clone());
+            }
+        }
+        shown
+    }
+}
+
+fn start(changed: bool, failed: bool) -> Map<String, Value> {
+    let mut result = Map::new();
+    result.insert("changed".to_owned(), Value::from(changed));
+    result.insert("failed".to_owned(), Value::from(failed));
+    result
+}
+
+/// Adds `stdout_lines` and `stderr_lines` where there is output.
+fn with_lines(mut result: Map<String, Value>) -> Map<String, Value> {
+    for (key, lines_key) in [("stdout", "stdout_lines"), ("stderr", "stderr_lines")] {
+        if result.contains_key(lines_key) {
+            continue;
+        }
+        if let Some(text) = result.get(key).and_then(Value::as_str) {
+            let lines: Vec<Value> = text.lines().map(Value::from).collect();
+            result.insert(lines_key.to_owned(), Value::Array(lines));
+        }
+    }
+    result
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_loop_that_is_cut_short_is_no_success_and_no_skip() {
+        let items = vec![TaskResult::skipped("false"), TaskResult::skipped("false")];
+        let cut = TaskResult::of_items(items).cut_short(Fault::Stopped, "asked to stop", 2, 5);
+        assert_eq!((cut.status, cut.fault, cut.failed()), (Status::Failed, Some(Fault::Stopped), true));
+        assert!(!cut.result.contains_key("skipped"), "{:?}", cut.result);
+        let msg = "asked to stop: 2 of 5 items finished; the rest were not started";
+        assert_eq!(cut.result["msg"], msg);
+        let failed = vec![TaskResult::failure(Fault::Failed, "why")];
+        let cut = TaskResult::of_items(failed).cut_short(Fault::Stopped, "asked to stop", 1, 2);
+        assert_eq!((cut.fault, cut.cut), (Some(Fault::Failed), true), "the item failed, and that is not hidden");
+    }
+
+    #[test]
+    fn a_skipped_result_names_the_condition() {
+        let skipped = TaskResult::skipped("false");
+        let keys: Vec<&String> = skipped.result.keys().collect();
+        assert_eq!(keys, ["changed", "failed", "skipped", "skip_reason", "false_condition"]);
+    }
+}

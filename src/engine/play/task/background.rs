@@ -1,0 +1,110 @@
+//! `async:`: a time limit for a task, or with `poll: 0` a task that goes on while the playbook does. `async_status` tells how it ended.
+//!
+//! On a host with members of a cluster, the playbook always waits: the guard has to know what a task stops, and when it is over.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use serde_json::{Value, json};
+
+use crate::engine::play::outcome::TaskResult;
+use crate::engine::run::scope::HostScope;
+use crate::events::Fault;
+use crate::inventory::Node;
+use crate::modules::async_status::Jobs;
+use crate::modules::{Failure, Outcome};
+
+use super::permission::CallFleet;
+use super::{Job, PreparedTask};
+
+/// The key of a result that says by which ID `async_status` finds the task.
+const ID: &str = "ansible_job_id";
+
+fn new_id() -> String {
+    format!("j{}", ulid::Ulid::generate())
+}
+
+/// How long the playbook waits for a task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Pace {
+    /// Until it ends.
+    Waits,
+    /// Until it ends, which may take as long as `async` says.
+    Within,
+    /// Not at all.
+    Background,
+}
+
+impl PreparedTask<'_> {
+    /// Returns how long the task may take because of `async`. A check run does nothing that takes long.
+    pub(crate) fn async_limit(&self, scope: &HostScope<'_>) -> Result<Option<Duration>, Failure> {
+        let limit = self.in_seconds(scope, "async", self.task.r#async.as_ref())?;
+        Ok(limit.filter(|limit| !limit.is_zero() && self.engine.permit.is_some()))
+    }
+
+    fn in_seconds(&self, scope: &HostScope<'_>, name: &str, node: Option<&Node>) -> Result<Option<Duration>, Failure> {
+        let Some(node) = node else { return Ok(None) };
+        let value = scope.render(node)?;
+        let wrong = || Failure::new(Fault::Failed, format!("`{name}` must be a number of seconds, not {value}"));
+        Self::seconds(&value).map(Some).ok_or_else(wrong)
+    }
+
+    /// Returns how long the playbook waits for the task on this host.
+    pub(crate) async fn pace(&self, scope: &HostScope<'_>) -> Result<Pace, Failure> {
+        if self.async_limit(scope)?.is_none() {
+            return Ok(Pace::Waits);
+        }
+        let waits = self.in_seconds(scope, "poll", self.task.poll.as_ref())?.is_none_or(|poll| !poll.is_zero());
+        if waits {
+            return Ok(Pace::Within);
+        }
+        let delegate = self.delegate(scope)?;
+        let has_members = CallFleet::new(self, scope, delegate.as_deref().unwrap_or(scope.host)).has_members().await?;
+        if has_members {
+            let place = &self.task.place;
+            self.engine.warn_once(format!(
+                "{place}: on a host with a cluster member, the playbook waits for this task despite `poll: 0`"
+            ));
+        }
+        Ok(if has_members { Pace::Within } else { Pace::Background })
+    }
+
+    /// Returns the result of a task that was put into the background.
+    pub(crate) fn put_off(&self, scope: &HostScope<'_>) -> Outcome {
+        let id = new_id();
+        self.engine.kept.of::<Jobs>().begin(&id);
+        let job = Job { id: id.clone(), host: scope.host.to_owned(), local: scope.local.clone() };
+        self.jobs.lock().push(job);
+        let result = [(ID, json!(id)), ("started", json!(true)), ("finished", json!(false))];
+        let result = result.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+        Outcome { changed: true, result, ..Outcome::default() }
+    }
+
+    /// Whether the task has `poll: 0`.
+    pub(crate) fn is_detached(&self, scope: &HostScope<'_>) -> bool {
+        let poll = self.in_seconds(scope, "poll", self.task.poll.as_ref());
+        self.task.r#async.is_some() && matches!(poll, Ok(Some(Duration::ZERO)))
+    }
+
+    /// Keeps the result of a task with `poll: 0` for which the playbook has waited all the same, so that `async_status` finds it.
+    pub(crate) fn as_job(&self, scope: &HostScope<'_>, end: &mut TaskResult) {
+        if !self.is_detached(scope) || end.failed() || end.result.contains_key(ID) {
+            return;
+        }
+        let id = new_id();
+        self.engine.kept.of::<Jobs>().end(&id, end.result.clone());
+        end.result.insert(ID.to_owned(), Value::from(id));
+    }
+
+    /// Runs the tasks that were put into the background, and keeps their results.
+    pub(crate) async fn perform_jobs(&self) {
+        let jobs = std::mem::take(&mut *self.jobs.lock());
+        join_all(jobs.iter().map(|job| self.perform_job(job))).await;
+    }
+
+    async fn perform_job(&self, job: &Job) {
+        let scope = self.scope(&job.host, job.local.clone());
+        let (answer, _) = self.call(&scope).await;
+        self.engine.kept.of::<Jobs>().end(&job.id, TaskResult::from_answer(answer).result);
+    }
+}

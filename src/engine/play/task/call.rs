@@ -1,0 +1,359 @@
+//! Calls a module: renders its arguments, connects to the host, applies `become` and the environment, and makes another attempt after a lost connection.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use serde_json::{Map, Value};
+
+use crate::engine::check::{role_files, turns};
+use crate::engine::cluster::{gates, locking};
+use crate::engine::live::connections::{NoSession, failure_of};
+use crate::engine::live::escalation::becomes;
+use crate::engine::run::interrupt::StopRequest;
+use crate::engine::run::reach::resolve;
+use crate::engine::run::scope::HostScope;
+use crate::events::{Fault, Kind};
+use crate::modules::arguments::{boolean, complete};
+use crate::modules::row::{CheckMode, NeedsTurn, Retry, RunsOn};
+use crate::modules::{Call, Failure, Outcome, host_paths};
+use crate::playbook::template::text_of;
+use crate::remote::{Change, Probe, RemoteHost, RemotePath};
+use crate::transport::{Session, Target};
+
+use super::PreparedTask;
+use super::permission::{CallFleet, Limit};
+
+/// The attempts to call a module on one host.
+#[derive(Default)]
+struct Attempts {
+    /// The number of the current attempt, from 1.
+    number: u32,
+    /// Whether the module may start over.
+    may_repeat: bool,
+    /// When the connection was first lost.
+    lost_at: Option<Instant>,
+    /// Whether a reboot was looked for, which is done once.
+    has_looked_for_boot: bool,
+    /// Set as soon as any attempt does something to the host.
+    has_acted: Arc<AtomicBool>,
+}
+
+/// A call's access to its host.
+struct Access {
+    probe: Probe,
+    /// Write access, in a real run.
+    change: Option<Change>,
+    /// The host whose members the call may stop.
+    members_on: String,
+}
+
+impl PreparedTask<'_> {
+    /// Returns the module's answer, and the name of the other host that gave it, if any.
+    pub(crate) async fn call(&self, scope: &HostScope<'_>) -> (Result<Outcome, Failure>, Option<String>) {
+        let delegate = match self.delegate(scope) {
+            Ok(delegate) => delegate,
+            Err(failure) => return (Err(failure), None),
+        };
+        let answer = self.call_on(scope, delegate.as_deref().unwrap_or(scope.host)).await;
+        (answer, delegate)
+    }
+
+    /// Calls the module until it answers, or until no further attempt may help.
+    async fn call_on(&self, scope: &HostScope<'_>, host: &str) -> Result<Outcome, Failure> {
+        let args = self.arguments(scope)?;
+        let mut attempts = Attempts { number: 1, may_repeat: self.row.begins_anew.with(&args), ..Attempts::default() };
+        loop {
+            // Anything that earlier attempts may have done counts as changed, even if this one finds nothing left to do: otherwise no handler would
+            // be notified.
+            let may_have_changed = self.row.check != CheckMode::Runs && attempts.has_acted.load(Ordering::Relaxed);
+            match Box::pin(self.call_once(scope, host, args.clone(), &attempts)).await {
+                Ok(outcome) => return Ok(Outcome { changed: outcome.changed || may_have_changed, ..outcome }),
+                Err(failure) => self.recover(host, failure, &mut attempts).await?,
+            }
+            // The earlier attempt may have changed something, so "before any change" is no longer reported.
+            self.engine.progress(|progress| progress.changed |= !self.engine.run.options.check);
+            attempts.number += 1;
+        }
+    }
+
+    /// Makes one attempt: reaches the host, and runs the module unless a check run skips it.
+    async fn call_once(
+        &self,
+        scope: &HostScope<'_>,
+        host: &str,
+        mut args: Map<String, Value>,
+        attempts: &Attempts,
+    ) -> Result<Outcome, Failure> {
+        turns::hold(self.row, &args, self.play.turn, scope.host, host)?;
+        let check_mode = self.check_mode(scope)?;
+        let only_checks = check_mode == Some(true);
+        self.make_ready(scope, host).await;
+        let access = self.reach(scope, host, attempts).await?;
+        if let Some(skipped) = self.skip_in_check_run(scope, check_mode)? {
+            return Ok(skipped);
+        }
+        host_paths::settle(self.row, &mut args, &access.probe).await?;
+        let options = &self.engine.run.options;
+        let fleet = CallFleet::new(self, scope, &access.members_on);
+        let call = Call {
+            host: scope.host,
+            module: &self.task.module,
+            args,
+            probe: access.probe,
+            change: access.change.filter(|_| !only_checks),
+            fleet: &fleet,
+            scope,
+            templates: &self.engine.run.templates,
+            playbook_dir: &scope.playbook_dir(),
+            run_dir: options.run_dir.clone(),
+            run: self.engine.run_id(),
+            attempt: attempts.number,
+            resumes: options.resumes.as_deref(),
+            diff: options.diff,
+            verbosity: options.verbosity,
+            written: &self.written,
+            stopping: &|| self.engine.interrupt.request() != StopRequest::None,
+            say: &|kind| self.say(kind, only_checks),
+        };
+        let work = Box::pin(self.run_module(call, &fleet, only_checks));
+        self.run_within_limit(scope, &fleet, work).await
+    }
+
+    /// Returns the task's `check_mode:`, and warns where it has no effect.
+    fn check_mode(&self, scope: &HostScope<'_>) -> Result<Option<bool>, Failure> {
+        let check_mode = self.keyword(scope, |d| d.check_mode.as_ref())?.as_ref().and_then(boolean);
+        if check_mode == Some(false) && self.engine.run.options.check && self.row.place == RunsOn::Host {
+            let place = &self.task.place;
+            self.engine.warn_once(format!("{place}: `check_mode: false` has no effect: a check run changes nothing"));
+        }
+        Ok(check_mode)
+    }
+
+    /// Leaves the gates that would hinder the module, and waits for a shutdown of the host that has started.
+    async fn make_ready(&self, scope: &HostScope<'_>, host: &str) {
+        if self.row.works_on_a_quorum_system() && self.row.check != CheckMode::Runs && self.play.turn.is_none() {
+            // The module has its own guard, and may end a member for good.
+            gates::leave(self.engine, Some(&[host.to_owned()])).await;
+        }
+        self.engine.members.wait_for_host(host, scope.host).await;
+    }
+
+    /// Connects to the host, as the user and with the environment that the task asks for.
+    async fn reach(&self, scope: &HostScope<'_>, host: &str, attempts: &Attempts) -> Result<Access, Failure> {
+        let engine = self.engine;
+        let name = self.fleet.name_of(host).unwrap_or_else(|| host.to_owned());
+        if self.row.place == RunsOn::Control {
+            let remote = RemoteHost::new(Arc::new(NoSession(host.to_owned())));
+            return Ok(Access { probe: Probe::new(remote), change: None, members_on: name });
+        }
+        // The task's own variables apply to its own host; a delegate has its own variables.
+        let of_delegate = self.fleet.scope(host);
+        let resolved = resolve(if host == scope.host { scope } else { &of_delegate }, self.chain)?;
+        let place = resolved.target.place();
+        let is_local = resolved.target.local;
+        let session = self.session(host, resolved.target, attempts.number).await?;
+        let r#become = becomes(engine, &resolved.vars, |pick| self.keyword(scope, pick))?;
+        // A login as that user needs no sudo, as in Ansible.
+        let r#become = r#become.filter(|to| session.login().as_ref() != Some(&to.user));
+        let fence = engine.locks.fence(host, &place, r#become.as_ref().map(|to| to.user.as_str()), engine.run_id());
+        let play = self.written_play;
+        let remote = RemoteHost::new(session)
+            .acting_as(r#become)
+            .with_environment(self.environment(scope)?)
+            .remembering(engine.connections.sums(host, &place))
+            .at(&place)
+            .staying(play.pre_tasks.len() + play.tasks.len() + play.post_tasks.len() > 1)
+            .starting_in(if is_local { local_folder(scope) } else { None });
+        let change = engine
+            .permit
+            .as_ref()
+            .map(|permit| Change::new(remote.clone().fenced(fence).noting(&attempts.has_acted), permit));
+        // A task whose own connection leads to this machine has nothing to do with the members on the host.
+        let members_on = if is_local && !resolved.is_local_in_inventory { "localhost".to_owned() } else { name };
+        Ok(Access { probe: Probe::new(remote), change, members_on })
+    }
+
+    /// Returns the outcome of a module that cannot predict its work, if the task only checks.
+    fn skip_in_check_run(&self, scope: &HostScope<'_>, check_mode: Option<bool>) -> Result<Option<Outcome>, Failure> {
+        let CheckMode::Skipped(reason) = self.row.check else { return Ok(None) };
+        let is_check_run = self.engine.run.options.check;
+        let only_checks = check_mode == Some(true);
+        let is_skipped = match self.row.place {
+            RunsOn::Host => is_check_run || only_checks,
+            RunsOn::Control => check_mode.unwrap_or(is_check_run),
+        };
+        if !is_skipped {
+            return Ok(None);
+        }
+        self.say(Kind::WouldRun { host: scope.host.to_owned() }, only_checks)?;
+        Ok(Some(Outcome { skipped: Some(reason.to_owned()), ..Outcome::default() }))
+    }
+
+    /// Emits an event for the module. A plan does not name a task that `only_checks` in a real run too.
+    fn say(&self, kind: Kind, only_checks: bool) -> Result<(), Failure> {
+        match kind {
+            Kind::WouldRun { .. } if only_checks || !self.engine.run.options.check => Ok(()),
+            kind => self.engine.say(kind),
+        }
+    }
+
+    /// Runs the module. If it would change a file whose change stops a member, it waits for permission first.
+    async fn run_module(&self, call: Call<'_>, fleet: &CallFleet<'_>, only_checks: bool) -> Result<Outcome, Failure> {
+        let Some(module) = self.row.module else {
+            return Err(Failure::new(Fault::Bug, format!("`{}` is not a module that can be called", self.row.name)));
+        };
+        let predicts = self.row.check == CheckMode::Predicts && self.row.place == RunsOn::Host && !only_checks;
+        if predicts && let Some(file) = fleet.member_file(&call.args).await? {
+            let trial = Call {
+                args: call.args.clone(),
+                probe: call.probe.clone(),
+                run_dir: call.run_dir.clone(),
+                change: None,
+                fleet: &self.fleet,
+                say: &|_| Ok(()),
+                ..call
+            };
+            let stays = module.run(trial).await.is_ok_and(|outcome| !outcome.changed && outcome.skipped.is_none());
+            if !stays {
+                fleet.may_write(file).await?;
+            }
+        }
+        module.run(call).await
+    }
+
+    /// Does the work within the task's `timeout` and `async`, and waits for the members that it stops.
+    async fn run_within_limit(
+        &self,
+        scope: &HostScope<'_>,
+        fleet: &CallFleet<'_>,
+        work: impl Future<Output = Result<Outcome, Failure>>,
+    ) -> Result<Outcome, Failure> {
+        let timeout = self.keyword(scope, |d| d.timeout.as_ref())?.as_ref().and_then(Self::seconds);
+        let limits = timeout.filter(|limit| !limit.is_zero()).into_iter().chain(self.async_limit(scope)?);
+        let limit = Limit { time: limits.min(), is_detached: self.is_detached(scope) };
+        let answer = fleet.perform(work, limit, |limit| self.out_of_time(scope.host, limit)).await;
+        self.engine.progress(|progress| {
+            progress.at_work.remove(scope.host);
+            if answer.as_ref().is_err_and(|failure| failure.fault == Fault::OutcomeUnknown) {
+                progress.in_doubt.insert(scope.host.to_owned());
+            }
+        });
+        answer
+    }
+
+    /// Prepares another attempt after a lost connection or a reboot. Returns the failure if there is none.
+    async fn recover(&self, host: &str, failure: Failure, attempts: &mut Attempts) -> Result<(), Failure> {
+        if failure.fault == Fault::Unreachable {
+            let connections = &self.engine.connections;
+            connections.forget(host).await;
+            let since = *attempts.lost_at.get_or_insert_with(Instant::now);
+            let why = format!("{}; `{}` starts over", failure.cause.summary(), self.row.name);
+            let repeats =
+                attempts.may_repeat && failure.lost && connections.wait_for_attempt(attempts.number, since, &why).await;
+            return if repeats { Ok(()) } else { Err(failure) };
+        }
+        if !self.may_come_from_boot(failure.fault) || attempts.has_looked_for_boot {
+            return Err(failure);
+        }
+        attempts.has_looked_for_boot = true;
+        if !locking::relock_after_boot(self.engine, host).await {
+            return Err(failure);
+        }
+        // A reboot invalidates everything known about the host, and removes its lock. A task that cannot start over then ends as unreachable.
+        if attempts.may_repeat {
+            return Ok(());
+        }
+        Err(Failure::new(Fault::Unreachable, format!("{host} rebooted in the meantime: {}", failure.msg)))
+    }
+
+    /// Returns the other host on which the task works, if `delegate_to` names one.
+    pub(crate) fn delegate(&self, scope: &HostScope<'_>) -> Result<Option<String>, Failure> {
+        match self.keyword(scope, |d| d.delegate_to.as_ref())? {
+            None | Some(Value::Null) => Ok(None),
+            Some(Value::String(host)) => Ok(Some(host).filter(|host| !host.is_empty())),
+            Some(other) => {
+                Err(Failure::new(Fault::Failed, format!("`delegate_to` must be a host's name, not {other}")))
+            }
+        }
+    }
+
+    /// Whether a reboot of the host may have caused such a failure: always for a lost lock, and for any failure of a module that relies on what it
+    /// learned before. A command that fails after a reboot that the playbook requested has simply failed.
+    fn may_come_from_boot(&self, fault: Fault) -> bool {
+        match fault {
+            Fault::Locked => true,
+            Fault::Failed | Fault::Refused if self.row.works_on_a_quorum_system() => {
+                self.row.begins_anew != Retry::Never || self.row.needs_turn != NeedsTurn::Never
+            }
+            _ => false,
+        }
+    }
+
+    /// Returns the rendered arguments, completed with defaults.
+    fn arguments(&self, scope: &HostScope<'_>) -> Result<Map<String, Value>, Failure> {
+        let mut args = match scope.render(&self.written)? {
+            Value::Object(args) => complete(self.row, args)?,
+            _ => complete(self.row, Map::new())?,
+        };
+        role_files::in_arguments(self.row, self.own_role().map(AsRef::as_ref), &mut args);
+        Ok(args)
+    }
+
+    /// Returns the failure of a task that exceeded its timeout. An act that it started continues on the host, and its outcome is unknown.
+    fn out_of_time(&self, host: &str, limit: Duration) -> Failure {
+        let mut result = Map::new();
+        result.insert("timedout".to_owned(), Value::from(true));
+        let msg = format!("the task exceeded its timeout of {} s", limit.as_secs_f64());
+        let failure = match self.engine.progress(|progress| progress.at_work.get(host).cloned()) {
+            None => Failure::new(Fault::Failed, msg),
+            Some(act) => {
+                let msg = format!(
+                    "{msg}: on {host} it had started to {act}; that still runs there, and its outcome is unknown\n\
+                     no later host is touched; `quorate resume` checks it and continues"
+                );
+                Failure::new(Fault::OutcomeUnknown, msg)
+            }
+        };
+        failure.with(result)
+    }
+
+    /// Connects to a host, with retries.
+    ///
+    /// If a host does not answer before the task has started, the task is not retried as a whole: that would repeat all of these retries. Members of
+    /// clusters are an exception, because the next member must not stop while one of them is silent.
+    async fn session(&self, host: &str, target: Target, attempt: u32) -> Result<Arc<dyn Session>, Failure> {
+        let connections = &self.engine.connections;
+        if self.strict || attempt > 1 || self.engine.members.is_on(host) {
+            return connections.session(target).await.map_err(|error| failure_of(&error));
+        }
+        let session = connections.session_unless_silent(target).await;
+        session.map_err(|error| Failure { lost: false, ..failure_of(&error) })
+    }
+
+    /// Returns the merged `environment:` of play, blocks and task; inner values take precedence.
+    fn environment(&self, scope: &HostScope<'_>) -> Result<Vec<(String, String)>, Failure> {
+        let mut merged = indexmap::IndexMap::new();
+        for node in self.chain.iter().flat_map(|directives| &directives.environment) {
+            let maps = match scope.render(node)? {
+                Value::Array(maps) => maps,
+                map => vec![map],
+            };
+            for map in maps {
+                let Value::Object(map) = map else {
+                    return Err(Failure::new(Fault::Failed, "`environment` must be a mapping or a list of mappings"));
+                };
+                for (name, value) in map {
+                    merged.insert(name, text_of(&value));
+                }
+            }
+        }
+        Ok(merged.into_iter().collect())
+    }
+}
+
+/// Returns the folder in which tasks start on this machine: the playbook's, as under Ansible.
+fn local_folder(scope: &HostScope<'_>) -> Option<RemotePath> {
+    let folder = std::fs::canonicalize(scope.playbook_dir()).ok()?;
+    RemotePath::from_absolute(&folder.to_string_lossy())
+}

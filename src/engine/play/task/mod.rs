@@ -1,0 +1,239 @@
+//! One task, prepared for the hosts of a batch, and its keywords that must be rendered for each host.
+
+pub(crate) mod attempt;
+pub(crate) mod background;
+pub(crate) mod call;
+pub(crate) mod including;
+pub(crate) mod loops;
+pub(crate) mod permission;
+pub(crate) mod read_vars;
+
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use serde_json::{Map, Value};
+
+use crate::engine::check::problems::with_help;
+use crate::engine::check::{defaults, tasks};
+use crate::engine::cluster::fleet::{PlayFleet, PlayHosts};
+use crate::engine::live::context::Engine;
+use crate::engine::run::halt::{Halt, halts};
+use crate::engine::run::nodes::Pick;
+use crate::engine::run::scope::{HostScope, PlayScope};
+use crate::events::{Fault, Kind, Status};
+use crate::inventory::{Node, Problem};
+use crate::modules::arguments::{boolean, int, written};
+use crate::modules::{Failure, Row};
+use crate::playbook::{Directives, Play, Task};
+
+use super::at_work::HostEnd;
+use super::outcome::TaskResult;
+
+/// A task, with everything that is the same on all hosts.
+pub(crate) struct PreparedTask<'t> {
+    pub(crate) engine: &'t Engine<'t>,
+    pub(crate) play: PlayScope<'t>,
+    /// The play as written.
+    pub(crate) written_play: &'t Play,
+    /// The directives of the play, of the blocks (outermost first) and of the task.
+    pub(crate) chain: &'t [&'t Directives],
+    pub(crate) task: &'t Task,
+    pub(crate) row: &'static Row,
+    /// The arguments as written, with `key=value` words extracted from free-form text.
+    pub(crate) written: Node,
+    /// The task's name as displayed.
+    pub(crate) name: String,
+    /// The hosts that share the registered result, with `run_once`. Otherwise only the host itself gets it.
+    pub(crate) sharers: Option<&'t [String]>,
+    /// Whether an unreachable host cannot be ignored, as in a rolling play.
+    pub(crate) strict: bool,
+    pub(crate) fleet: PlayFleet<'t>,
+    /// Tasks that the playbook does not wait for.
+    jobs: Mutex<Vec<Job>>,
+    /// Why the task can only fail, once its first host has asked.
+    flaw: OnceLock<Option<Problem>>,
+}
+
+impl<'t> PreparedTask<'t> {
+    pub(crate) fn new(
+        hosts: &'t PlayHosts<'t>,
+        chain: &'t [&'t Directives],
+        task: &'t Task,
+        row: &'static Row,
+    ) -> Self {
+        let fleet = hosts.fleet();
+        Self {
+            engine: hosts.engine,
+            play: fleet.play,
+            written_play: hosts.play,
+            chain,
+            task,
+            row,
+            written: written(&defaults::applied(task, row, chain), row),
+            name: String::new(),
+            sharers: None,
+            strict: hosts.play.rolling.is_some(),
+            fleet,
+            jobs: Mutex::default(),
+            flaw: OnceLock::new(),
+        }
+    }
+
+    /// Runs the task on one host, unless the run is to stop or can no longer write its journal.
+    pub(crate) async fn on_host(&self, host: &'t str, local: Map<String, Value>) -> HostEnd {
+        // When the run is asked to stop, running tasks finish and no more start.
+        if self.engine.goes_on_with(host).is_err() {
+            return Ok(None);
+        }
+        // The journal may have failed when the task ended on another host: then this host does not start.
+        self.engine.check_journal()?;
+        self.engine.progress(|progress| {
+            progress.touched.insert(host.to_owned());
+            progress.running.insert(host.to_owned());
+        });
+        let end = self.run_on(host, local).await;
+        self.engine.progress(|progress| progress.running.remove(host));
+        end.map(|end| Some((host.to_owned(), end)))
+    }
+
+    /// Runs the whole task on one host, including its loop. Registers the result, and emits the event for its end.
+    async fn run_on(&self, host: &'t str, local: Map<String, Value>) -> Result<TaskResult, Halt> {
+        let scope = self.scope(host, local);
+        // If `no_log` cannot be rendered, the result is hidden: it may be secret.
+        let secret = self.flag(&scope, "no_log", |d| d.no_log.as_ref()).unwrap_or(true);
+        let mut end = match &self.task.r#loop {
+            Some(items) => self.each(&scope, items, secret).await?,
+            None => self.one(&scope).await,
+        };
+        end.hidden = secret;
+        let ignored = self.ignores(&scope, &end);
+        if let Some(name) = &self.task.register {
+            self.share(host, |host| self.engine.store.set(host, name, Value::Object(end.result.clone())));
+        }
+        if ignored {
+            end.status = Status::Ignored;
+        }
+        let reported = self.report_end(host, &end, &scope);
+        // A single command is all there is to do on the host. Thousands of open connections would only cost memory.
+        if self.engine.run.options.command == "exec" {
+            self.engine.done_with(host).await;
+        }
+        match reported {
+            Ok(()) => Ok(end),
+            Err(halt) => Err(end.unwritten(host, halt)),
+        }
+    }
+
+    /// Returns the variables of `host` for this task.
+    pub(crate) fn scope(&self, host: &'t str, local: Map<String, Value>) -> HostScope<'t> {
+        HostScope { chain: self.chain.get(1..).unwrap_or_default(), local, ..self.fleet.scope(host) }
+    }
+
+    /// Returns the rendered value of a keyword, from the innermost of task, blocks and play that sets it.
+    pub(crate) fn keyword(&self, scope: &HostScope<'_>, pick: Pick) -> Result<Option<Value>, Failure> {
+        scope.keyword(self.chain, pick)
+    }
+
+    /// Returns the value of a boolean keyword; `false` if it is not set.
+    pub(crate) fn flag(&self, scope: &HostScope<'_>, name: &str, pick: Pick) -> Result<bool, Failure> {
+        match self.keyword(scope, pick)? {
+            None | Some(Value::Null) => Ok(false),
+            Some(value) => boolean(&value)
+                .ok_or_else(|| Failure::new(Fault::Failed, format!("`{name}` must be yes or no, not {value}"))),
+        }
+    }
+
+    /// Reads a number of seconds, which may have a fraction.
+    pub(crate) fn seconds(value: &Value) -> Option<Duration> {
+        let seconds = value.as_f64().or_else(|| value.as_str()?.trim().parse().ok())?;
+        Duration::try_from_secs_f64(seconds.max(0.0)).ok()
+    }
+
+    /// Returns the number of retries, and the delay between them.
+    pub(crate) fn retries(&self, scope: &HostScope<'_>) -> Result<(u32, Duration), Failure> {
+        // Ansible's defaults: 3 retries, 5 s between them (`playbook/task.py`, read 2026-11-24).
+        let retries = match &self.task.retries {
+            Some(node) => {
+                let value = scope.render(node)?;
+                let wrong = || Failure::new(Fault::Failed, format!("`retries` must be a whole number, not {value}"));
+                int(&value).map(|n| u32::try_from(n.max(0)).unwrap_or(u32::MAX)).ok_or_else(wrong)?
+            }
+            None if self.task.until.is_empty() => 0,
+            None => 3,
+        };
+        let delay = match &self.task.delay {
+            Some(node) => {
+                let value = scope.render(node)?;
+                let wrong = || Failure::new(Fault::Failed, format!("`delay` must be a number of seconds, not {value}"));
+                Self::seconds(&value).ok_or_else(wrong)?
+            }
+            None => Duration::from_secs(5),
+        };
+        Ok((retries, delay))
+    }
+
+    /// Calls `act` for the host, or for every host that shares a task with `run_once`.
+    pub(crate) fn share(&self, host: &str, mut act: impl FnMut(&str)) {
+        match self.sharers {
+            Some(hosts) => hosts.iter().for_each(|host| act(host)),
+            None => act(host),
+        }
+    }
+
+    /// Whether a failure is ignored. A member that may be down is never ignored, and neither is an unreachable host in a rolling play.
+    pub(crate) fn ignores(&self, scope: &HostScope<'_>, end: &TaskResult) -> bool {
+        if end.fault.is_some_and(halts) {
+            return false;
+        }
+        match end.status {
+            Status::Failed => self.flag(scope, "ignore_errors", |d| d.ignore_errors.as_ref()).unwrap_or(false),
+            Status::Unreachable if self.strict => false,
+            Status::Unreachable => {
+                self.flag(scope, "ignore_unreachable", |d| d.ignore_unreachable.as_ref()).unwrap_or(false)
+            }
+            _ => false,
+        }
+    }
+
+    fn report_end(&self, host: &str, end: &TaskResult, scope: &HostScope<'_>) -> Result<(), Halt> {
+        let diff_wanted = match self.keyword(scope, |d| d.diff.as_ref()) {
+            Ok(Some(value)) => boolean(&value).unwrap_or(false),
+            _ => self.engine.run.options.diff,
+        };
+        self.engine.progress(|progress| {
+            // A task with `run_once` counts as run on every host that shares it.
+            self.share(host, |host| {
+                progress.touched.insert(host.to_owned());
+            });
+            progress.changed |= end.changed() && !self.engine.run.options.check;
+        });
+        self.engine.emit(Kind::TaskEnded {
+            host: host.to_owned(),
+            task: self.name.clone(),
+            status: end.status,
+            changed: end.changed(),
+            fault: end.fault.filter(|_| end.status != Status::Ok),
+            result: end.shown(),
+            diff: if end.hidden || !diff_wanted { Vec::new() } else { end.diff.clone() },
+            delegated_to: end.delegated_to.clone(),
+            place: self.task.place.to_string(),
+        })
+    }
+
+    /// Checks the task before it does anything. The answer is the same for all hosts and items.
+    pub(crate) fn can_succeed(&self) -> Result<(), Failure> {
+        match self.flaw.get_or_init(|| tasks::flaw(self.engine.run, self.task, self.chain)) {
+            Some(problem) => Err(Failure::new(Fault::Failed, with_help(problem))),
+            None => Ok(()),
+        }
+    }
+}
+
+/// A task that is to run in the background.
+#[derive(Debug)]
+struct Job {
+    id: String,
+    host: String,
+    local: Map<String, Value>,
+}

@@ -1,0 +1,70 @@
+//! Hosts and groups that `add_host` and `group_by` add during the run. Later plays see them.
+
+use serde_json::{Map, Value};
+
+use crate::engine::check::guards::guards_of;
+use crate::engine::check::plays::planned_again;
+use crate::engine::live::context::Engine;
+use crate::engine::run::halt::{Halt, input};
+use crate::engine::run::nodes;
+use crate::engine::run::prepared::{Planned, Run, World};
+use crate::inventory::{Growth, Place, Problem};
+use crate::playbook::Play;
+
+use super::outcome::TaskResult;
+
+/// Returns the play's hosts, which earlier tasks may have added.
+pub(crate) fn planned<'r>(engine: &'r Engine<'_>, play: &Play, before: &'r Planned) -> Result<&'r Planned, Halt> {
+    if engine.run.worlds.last().is_none() {
+        return Ok(before);
+    }
+    let planned = planned_again(engine.run, play).map_err(|problem| input(problem.to_string()))?;
+    Ok(engine.run.worlds.plays.push_get(Box::new(planned)))
+}
+
+/// Adds the hosts and groups that a task asked for, on each of these hosts.
+pub(crate) fn grow(engine: &Engine<'_>, results: &[(String, TaskResult)], place: &Place) -> Result<(), Halt> {
+    let more: Vec<Growth> = results.iter().flat_map(|(host, end)| growths(host, &end.result, place)).collect();
+    if more.is_empty() {
+        return Ok(());
+    }
+    add_world(engine.run, &more).map_err(|problem| input(problem.to_string()))?;
+    engine.store.forget_hostvars();
+    Ok(())
+}
+
+fn add_world(run: &Run, more: &[Growth]) -> Result<(), Problem> {
+    let inventory = run.inventory().grown(more)?;
+    let vars = inventory.host_names().map(|host| (host.to_owned(), inventory.host_vars(host))).collect();
+    let (guards, problems) = guards_of(&run.options, &inventory);
+    if let Some(problem) = problems.into_iter().next() {
+        return Err(problem);
+    }
+    run.worlds.all.push(Box::new(World { inventory, vars, guards }));
+    Ok(())
+}
+
+/// Returns what a result, or the items of a loop, adds.
+pub(crate) fn growths(host: &str, result: &Map<String, Value>, place: &Place) -> Vec<Growth> {
+    if let Some(items) = result.get("results").and_then(Value::as_array) {
+        return items.iter().filter_map(Value::as_object).flat_map(|item| growths(host, item, place)).collect();
+    }
+    if let Some(group) = result.get("add_group").and_then(Value::as_str) {
+        let (groups, parents) = (vec![group.to_owned()], names(result.get("parent_groups")));
+        return vec![Growth { host: host.to_owned(), groups, parents, vars: Vec::new(), place: place.clone() }];
+    }
+    let Some(added) = result.get("add_host").and_then(Value::as_object) else { return Vec::new() };
+    let vars = added.get("host_vars").and_then(Value::as_object).into_iter().flatten();
+    vec![Growth {
+        host: added.get("host_name").and_then(Value::as_str).unwrap_or_default().to_owned(),
+        groups: names(added.get("groups")),
+        parents: Vec::new(),
+        vars: vars.map(|(name, value)| nodes::data(name, value, place)).collect(),
+        place: place.clone(),
+    }]
+}
+
+fn names(list: Option<&Value>) -> Vec<String> {
+    let items = list.and_then(Value::as_array).into_iter().flatten();
+    items.filter_map(Value::as_str).map(str::to_owned).collect()
+}

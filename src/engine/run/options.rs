@@ -1,0 +1,158 @@
+//! The options from the command line.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::events::Changed;
+use crate::inventory::{Entry, Vault};
+use crate::modules::guard::{GUARDS, Guards};
+use crate::playbook::Search;
+
+use super::tags::Tags;
+
+/// How to run a playbook.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// The command that started the run, for the journal: `run`, `plan`, `exec`.
+    pub command: String,
+    /// The playbook's path as given, for messages and for `playbook_dir`.
+    pub playbook: PathBuf,
+    /// The folder of the first inventory source, for `inventory_dir`.
+    pub inventory_dir: Option<PathBuf>,
+    /// The inventory sources, for `ansible_inventory_sources`.
+    pub inventory_sources: Vec<String>,
+    /// The run's ID, a ULID.
+    pub run: String,
+    /// The run's own folder on the control machine.
+    pub run_dir: PathBuf,
+    /// The command line, without the program's name.
+    pub arguments: Vec<String>,
+    /// The folder that quorate was started in.
+    pub folder: PathBuf,
+    /// The ID of the run that this one resumes.
+    pub resumes: Option<String>,
+    /// Handlers that the resumed run has left out, each with its hosts.
+    pub left_handlers: Vec<(String, Vec<String>)>,
+    /// Tasks that changed a host in the resumed run, and whose handlers may not have run.
+    pub changed_before: Vec<Changed>,
+    /// The ID of the previous playbook's run, if one command runs several playbooks.
+    pub follows: Option<String>,
+    /// The number of this playbook among those in the arguments, from 1; `None` if there are none.
+    pub number: Option<u64>,
+    /// `--check`.
+    pub check: bool,
+    /// `--diff`.
+    pub diff: bool,
+    /// `--forks`: the maximum number of hosts that run a task in parallel; at least 1.
+    pub forks: usize,
+    /// The number of attempts to connect to an unreachable host before its task starts; at least 1. A rejected login or host key is never retried.
+    pub connect_tries: u32,
+    /// When the run was requested. A play's `until:` is relative to this time, however late the play starts.
+    pub began: jiff::Zoned,
+    /// `--until`: no host starts a turn that would not finish before this time.
+    pub until: Option<jiff::Timestamp>,
+    /// `--limit`.
+    pub limit: Option<String>,
+    /// `--tags`, `--skip-tags`.
+    pub tags: Tags,
+    /// `--start-at-task`.
+    pub start_at: Option<String>,
+    /// `--step`: whether the operator is asked before each task.
+    pub step: bool,
+    /// `--force-handlers`.
+    pub force_handlers: bool,
+    /// Which plays gather facts without being told to.
+    pub gathering: Gathering,
+    /// `ansible_managed`, unless a variable has that name.
+    pub managed: Option<String>,
+    /// How many times `-v` was given.
+    pub verbosity: u8,
+    /// `-e`, parsed by [`extra_vars`](crate::engine::extra_vars).
+    pub extra: Vec<Entry>,
+    /// `--user`; any `ansible_user` takes precedence.
+    pub user: Option<String>,
+    /// `--private-key`, for hosts without their own.
+    pub identity: Option<PathBuf>,
+    /// `--jump`, for hosts without their own: the jump hosts, each as `ssh -J` takes it. If empty, ssh_config decides.
+    pub jump: Vec<String>,
+    /// `--ssh-timeout`, for hosts without their own.
+    pub connect_timeout: Option<Duration>,
+    /// `--become`.
+    pub r#become: bool,
+    /// The guards that `rolling:` may name.
+    pub guards: Guards,
+    /// Where tasks find the roles and files that they include.
+    pub search: Search,
+    /// The passwords of Ansible Vault.
+    pub vault: Vault,
+    /// Whether hosts may lack the variables of encrypted files that no password opens, which is safe for a question that changes nothing.
+    pub may_lack_variables: bool,
+}
+
+impl Options {
+    /// Returns the options for a real run of the playbook with Ansible's defaults: five hosts at a time, no limit.
+    #[must_use]
+    pub fn new(playbook: impl Into<PathBuf>, run: impl Into<String>, run_dir: impl Into<PathBuf>) -> Self {
+        let playbook = playbook.into();
+        Self {
+            search: Search::beside(&playbook),
+            command: "run".to_owned(),
+            playbook,
+            inventory_dir: None,
+            inventory_sources: Vec::new(),
+            run: run.into(),
+            run_dir: run_dir.into(),
+            arguments: Vec::new(),
+            folder: PathBuf::new(),
+            resumes: None,
+            left_handlers: Vec::new(),
+            changed_before: Vec::new(),
+            follows: None,
+            number: None,
+            began: jiff::Zoned::now(),
+            until: None,
+            check: false,
+            diff: false,
+            forks: 5,
+            connect_tries: 1,
+            limit: None,
+            tags: Tags::default(),
+            start_at: None,
+            step: false,
+            force_handlers: false,
+            gathering: Gathering::default(),
+            managed: None,
+            verbosity: 0,
+            extra: Vec::new(),
+            user: None,
+            identity: None,
+            jump: Vec::new(),
+            connect_timeout: None,
+            r#become: false,
+            guards: GUARDS,
+            vault: Vault::default(),
+            may_lack_variables: false,
+        }
+    }
+
+    /// Returns the playbook's folder; `.` if its path names none.
+    #[must_use]
+    pub fn playbook_dir(&self) -> PathBuf {
+        match self.playbook.parent() {
+            Some(parent) if !parent.as_os_str().is_empty() => parent.to_path_buf(),
+            _ => PathBuf::from("."),
+        }
+    }
+}
+
+/// Which plays gather facts if they do not have `gather_facts:`, as in Ansible's setting of that name.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Gathering {
+    /// All, except rolling plays.
+    Implicit,
+    /// None.
+    #[default]
+    Explicit,
+    /// All, except rolling plays, but only for hosts about which there are no facts yet. This goes for plays with `gather_facts: true` too.
+    Smart,
+}

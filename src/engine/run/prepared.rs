@@ -1,0 +1,148 @@
+//! A run that has passed the static checks.
+
+use std::collections::{BTreeSet, HashMap};
+use std::fmt;
+use std::path::PathBuf;
+
+use elsa::sync::FrozenVec;
+
+use crate::inventory::{Inventory, Problem, Vars};
+use crate::modules::AllGuards;
+use crate::playbook::{Play, Playbook, Templates};
+
+use super::options::Options;
+use super::vars_files::VarsFiles;
+
+/// A playbook, an inventory and the operator's options, after the static checks.
+#[derive(Debug)]
+pub struct Run {
+    pub(crate) playbook: Playbook,
+    pub(crate) inventory: Inventory,
+    pub(crate) options: Options,
+    pub(crate) templates: Templates,
+    /// The merged inventory variables of every host.
+    pub(crate) vars: HashMap<String, Vars>,
+    /// For each play, its hosts and the variables from `vars_files`.
+    pub(crate) plays: Vec<Planned>,
+    /// Warnings: what is not wrong, but the operator should know.
+    pub(crate) warnings: Vec<String>,
+    /// What is wrong with tasks that may be skipped.
+    pub(crate) doubts: Vec<Problem>,
+    /// The guards that are built in or described in the inventory.
+    pub(crate) guards: AllGuards,
+    /// The inventory after each task that added hosts or groups.
+    pub(crate) worlds: Worlds,
+}
+
+/// One play, as prepared for the run.
+#[derive(Debug, Default)]
+pub struct Planned {
+    /// The play's name.
+    pub name: String,
+    /// The play's hosts, after `--limit`, and in order.
+    pub hosts: Vec<String>,
+    /// Why the play has no hosts, if it has none.
+    pub skipped: Option<String>,
+    /// The variables from `vars_files`.
+    pub(crate) files: VarsFiles,
+    /// The folder of the playbook that contains it, if it was imported; otherwise that of the run's playbook.
+    pub(crate) folder: PathBuf,
+}
+
+impl Run {
+    /// Returns a run whose plays have no hosts yet, for the static checks to complete.
+    pub(crate) fn unchecked(playbook: Playbook, inventory: Inventory, options: Options, guards: AllGuards) -> Self {
+        let templates = Templates::default().with_vault(options.vault.clone());
+        Self {
+            templates: templates.with_ansible(options.search.ansible.clone()),
+            vars: inventory.host_names().map(|host| (host.to_owned(), inventory.host_vars(host))).collect(),
+            warnings: playbook.warnings.iter().map(ToString::to_string).collect(),
+            plays: Vec::new(),
+            doubts: Vec::new(),
+            worlds: Worlds::default(),
+            playbook,
+            inventory,
+            options,
+            guards,
+        }
+    }
+
+    /// Returns the inventory, with the hosts and groups that tasks have added.
+    pub(crate) fn inventory(&self) -> &Inventory {
+        self.worlds.last().map_or(&self.inventory, |world| &world.inventory)
+    }
+
+    /// Returns the inventory variables of the host, if it is in the inventory or stands for this machine.
+    pub(crate) fn vars_of(&self, host: &str) -> Option<&Vars> {
+        self.worlds.last().map_or(&self.vars, |world| &world.vars).get(host)
+    }
+
+    pub(crate) fn known(&self, host: &str) -> bool {
+        self.inventory().host(host).is_some()
+    }
+
+    /// Returns each play with its hosts, for `--list-hosts` and for showing what will be done.
+    #[must_use]
+    pub fn plays(&self) -> &[Planned] {
+        &self.plays
+    }
+
+    /// Returns the playbook.
+    #[must_use]
+    pub fn playbook(&self) -> &Playbook {
+        &self.playbook
+    }
+
+    /// Returns the warnings: what is not wrong, but the operator should know.
+    #[must_use]
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    /// Returns what is wrong with tasks of roles and included files that this run may skip. Such a task fails if it runs, before it does anything.
+    #[must_use]
+    pub fn doubts(&self) -> &[Problem] {
+        &self.doubts
+    }
+
+    /// Returns the guards, with those of hosts that tasks have added.
+    pub(crate) fn guards(&self) -> &AllGuards {
+        self.worlds.last().map_or(&self.guards, |world| &world.guards)
+    }
+
+    /// Returns each play as written and as planned.
+    pub(crate) fn each_play(&self) -> impl DoubleEndedIterator<Item = (&Play, &Planned)> {
+        self.playbook.plays.iter().zip(self.plays())
+    }
+
+    /// Returns the hosts of all plays.
+    pub(crate) fn hosts(&self) -> BTreeSet<&String> {
+        self.plays.iter().flat_map(|play| &play.hosts).collect()
+    }
+}
+
+/// An inventory, and the merged variables of its hosts.
+pub(crate) struct World {
+    pub(crate) inventory: Inventory,
+    pub(crate) vars: HashMap<String, Vars>,
+    pub(crate) guards: AllGuards,
+}
+
+/// Each stays until the run ends, since running tasks may use it.
+#[derive(Default)]
+pub(crate) struct Worlds {
+    pub(crate) all: FrozenVec<Box<World>>,
+    pub(crate) plays: FrozenVec<Box<Planned>>,
+}
+
+impl fmt::Debug for Worlds {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Worlds").field("count", &self.all.len()).finish_non_exhaustive()
+    }
+}
+
+impl Worlds {
+    pub(crate) fn last(&self) -> Option<&World> {
+        self.all.len().checked_sub(1).and_then(|last| self.all.get(last))
+    }
+}

@@ -1,0 +1,173 @@
+//! Resolves how a host is reached, from its variables and the keywords of a task.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use indexmap::IndexMap;
+use parking_lot::Mutex;
+use serde_json::Value;
+
+use crate::events::Fault;
+use crate::inventory::Problem;
+use crate::inventory::connection::{self, ConnectionVars, Jump};
+use crate::modules::Failure;
+use crate::modules::arguments::int;
+use crate::playbook::{Directives, Scope as _, Variable};
+use crate::transport::Target;
+
+use super::scope::{HostScope, is_magic};
+
+/// How a host is reached.
+pub(crate) struct Resolved {
+    pub(crate) vars: ConnectionVars,
+    pub(crate) target: Target,
+    /// Whether the host is this machine whatever plays and tasks say.
+    pub(crate) is_local_in_inventory: bool,
+}
+
+/// Resolves a host's connection. Variables take precedence over the directives of plays, blocks and tasks, as in Ansible.
+pub(crate) fn resolve(scope: &HostScope<'_>, chain: &[&Directives]) -> Result<Resolved, Failure> {
+    let options = &scope.run.options;
+    let vars = variables(scope)?;
+    let is_open = scope.get("ansible_connection").is_none() && !vars.local;
+    let is_local_in_task =
+        is_open && scope.keyword(chain, |d| d.connection.as_ref())?.is_some_and(|name| name == "local");
+    let is_local_in_inventory = vars.local || (is_open && scope.run.inventory().is_implicit(scope.host));
+    let user = scope.keyword(chain, |d| d.remote_user.as_ref())?;
+    let user = user.as_ref().and_then(Value::as_str).or(options.user.as_deref());
+    let port = scope.keyword(chain, |d| d.port.as_ref())?;
+    let port = port.as_ref().and_then(int).and_then(|port| u16::try_from(port).ok());
+    let target = Target {
+        name: scope.host.to_owned(),
+        local: is_local_in_inventory || is_local_in_task,
+        address: vars.address.clone(),
+        port: vars.port.or(port),
+        user: vars.user.as_deref().or(user).map(str::to_owned),
+        identity: vars.identity.clone().or_else(|| options.identity.clone()),
+        password: vars.password.clone(),
+        jump: match vars.jumps.as_deref() {
+            None => options.jump.clone(),
+            // With an empty list, ssh_config would decide.
+            Some([]) => vec![Target::DIRECT.to_owned()],
+            Some(jumps) => route(jumps),
+        },
+        fallbacks: vars.fallbacks.iter().map(|jumps| route(jumps)).collect(),
+        connect_timeout: vars.timeout.or(options.connect_timeout),
+    };
+    Ok(Resolved { vars, target, is_local_in_inventory })
+}
+
+fn route(jumps: &[Jump]) -> Vec<String> {
+    jumps.iter().map(Jump::to_string).collect()
+}
+
+/// The connections that were resolved for the questions of one task or guard, which asks the same hosts many times.
+#[derive(Default)]
+pub(crate) struct Resolutions(Mutex<HashMap<(String, usize), Resolution>>);
+
+struct Resolution {
+    /// The version of the variables that it was made from.
+    version: u64,
+    resolved: Arc<Resolved>,
+}
+
+impl Resolutions {
+    /// Returns the host's connection, and resolves it unless that was done with the same variables. `chain` is the task's, or a start of it.
+    pub(crate) fn get(&self, scope: &HostScope<'_>, chain: &[&Directives]) -> Result<Arc<Resolved>, Failure> {
+        let key = (scope.host.to_owned(), chain.iter().rposition(|of| sets_connection(of)).unwrap_or_default());
+        let version = scope.store.version();
+        if let Some(known) = self.0.lock().get(&key).filter(|known| known.version == version) {
+            return Ok(Arc::clone(&known.resolved));
+        }
+        let resolved = Arc::new(resolve(scope, chain)?);
+        self.0.lock().insert(key, Resolution { version, resolved: Arc::clone(&resolved) });
+        Ok(resolved)
+    }
+}
+
+/// Whether a play, block or task says how its hosts are reached.
+pub(crate) fn sets_connection(directives: &Directives) -> bool {
+    directives.connection.is_some() || directives.remote_user.is_some() || directives.port.is_some()
+}
+
+/// Returns the rendered connection variables of a host.
+///
+/// # Errors
+/// A variable cannot be rendered or is not valid.
+pub(crate) fn variables(scope: &HostScope<'_>) -> Result<ConnectionVars, Failure> {
+    let mut vars = IndexMap::new();
+    for (name, value) in rendered_variables(scope) {
+        let value = value.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))?;
+        vars.insert(name, value);
+    }
+    connection::from_vars(scope.host, &vars).map_err(|fault| Failure::new(Fault::Input, fault.to_string()))
+}
+
+/// Whether a variable may say how its host is reached.
+pub(crate) fn is_of_connection(name: &str) -> bool {
+    connection::is_meant_by(name) && !is_magic(name)
+}
+
+pub(crate) fn rendered_variables<'s>(
+    scope: &'s HostScope<'_>,
+) -> impl Iterator<Item = (String, Result<Value, Problem>)> + 's {
+    let without_facts = HostScope { with_facts: false, ..scope.clone() };
+    let names = without_facts.names_that(is_of_connection);
+    names.into_iter().map(move |name| {
+        let value = match without_facts.get(&name) {
+            Some(Variable::Data(value)) => Ok(value),
+            Some(Variable::Ready(ready)) => Ok(ready.to_data()),
+            Some(Variable::Source(node)) => scope.run.templates.value(&node, scope),
+            None => Ok(Value::Null),
+        };
+        (name, value)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::engine::run::store::Store;
+    use crate::engine::{Options, Run};
+    use crate::inventory::{Inventory, Source};
+    use crate::modules;
+    use crate::playbook::from_source;
+
+    fn run() -> Run {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("hosts");
+        std::fs::write(&file, "h1 ansible_port=22 x=1\n").unwrap();
+        let source = Source::new("pb.yml", "- {hosts: all, remote_user: ops}\n");
+        let playbook = from_source(&source, &modules::vocabulary()).unwrap();
+        let (inventory, _) = Inventory::load(&[file], None).unwrap();
+        Run::prepare(playbook, inventory, Options::new("pb.yml", "01TEST", folder.path())).unwrap()
+    }
+
+    #[test]
+    fn a_connection_is_resolved_again_only_for_other_variables_or_keywords() {
+        let run = run();
+        let store = Store::default();
+        let scope = HostScope::new(&run, &store, "h1");
+        let known = Resolutions::default();
+        let plain = Directives::default();
+        let first = known.get(&scope, &[&plain]).unwrap();
+        assert!(Arc::ptr_eq(&first, &known.get(&scope, &[&plain, &plain]).unwrap()));
+        let as_ops = known.get(&scope, &[&plain, &plain, &run.playbook.plays[0].directives]).unwrap();
+        assert_eq!(as_ops.target.user.as_deref(), Some("ops"));
+        store.set("h1", "ansible_port", json!(23));
+        assert_eq!(known.get(&scope, &[&plain]).unwrap().target.port, Some(23));
+    }
+
+    #[test]
+    fn a_fact_hides_a_variable_but_not_how_its_host_is_reached() {
+        let run = run();
+        let store = Store::default();
+        store.learn("h1", json!({"ansible_port": 23, "x": 2}).as_object().unwrap());
+        let scope = HostScope::new(&run, &store, "h1");
+        assert_eq!(variables(&scope).unwrap().port, Some(22));
+        let Some(crate::playbook::Variable::Ready(x)) = scope.get("x") else { panic!("not a fact") };
+        assert_eq!(x.to_data(), 2);
+    }
+}

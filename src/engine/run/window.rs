@@ -1,0 +1,153 @@
+//! The end of a maintenance window: no host starts a turn that would not finish before it.
+
+use std::time::{Duration, Instant};
+
+use jiff::civil::{Date, DateTime, Time};
+use jiff::tz::TimeZone;
+use jiff::{SignedDuration, Timestamp, Zoned};
+
+use crate::events::Fault;
+
+use super::halt::Halt;
+
+/// The factor for the slowest turn so far, in halves: room for a member that takes half as long again.
+const MARGIN_IN_HALVES: u32 = 3;
+
+/// The end of a maintenance window.
+#[derive(Clone, Debug)]
+pub(crate) struct Closing {
+    /// The end on the monotonic clock, so that setting the system clock changes nothing.
+    pub(crate) at: Instant,
+    /// The end as displayed.
+    pub(crate) said: String,
+    /// The operator's next step once the window has closed.
+    next: &'static str,
+}
+
+/// Returns the time that `--until` or `until:` names, as seen at `now`: the next occurrence of a time of day, today or tomorrow; a date and time; or
+/// `+` and a duration from now. Without an offset, this machine's time zone applies.
+///
+/// # Errors
+/// Says which format is expected.
+pub fn window_end(text: &str, now: &Zoned) -> Result<Timestamp, String> {
+    let text = text.trim();
+    let wrong =
+        || format!("`{text}` is not a time: expected 04:00, 2026-11-28 04:00, 2026-11-28T04:00:00+01:00, or +90m");
+    if let Some(long) = text.strip_prefix('+') {
+        let long: SignedDuration = long.trim().parse().map_err(|_| wrong())?;
+        return now.timestamp().checked_add(long).map_err(|_| wrong());
+    }
+    if let Ok(time) = Time::strptime("%H:%M", text).or_else(|_| Time::strptime("%H:%M:%S", text)) {
+        let today = now.date().to_datetime(time);
+        let zoned = |day: DateTime| day.to_zoned(now.time_zone().clone()).map_err(|_| wrong());
+        let next = zoned(today)?;
+        let next =
+            if next > *now { next } else { zoned(now.date().tomorrow().map_err(|_| wrong())?.to_datetime(time))? };
+        return Ok(next.timestamp());
+    }
+    if let Ok(time) = text.parse::<Timestamp>() {
+        return Ok(time);
+    }
+    let local: DateTime = text.parse().map_err(|_| wrong())?;
+    local.to_zoned(now.time_zone().clone()).map(|zoned| zoned.timestamp()).map_err(|_| wrong())
+}
+
+/// Returns the end of the window `FROM-TO`, both times of day: of the window that `now` is in, or else of the last one.
+///
+/// # Errors
+/// Says which format is expected.
+pub fn window_of_day(text: &str, now: &Zoned) -> Result<Timestamp, String> {
+    let wrong = || format!("`{text}` is not a window: expected two times of day, such as 02:00-04:00");
+    let (from, to) = text.split_once('-').ok_or_else(wrong)?;
+    let time = |text: &str| Time::strptime("%H:%M", text.trim()).map_err(|_| wrong());
+    let (from, to) = (time(from)?, time(to)?);
+    let end = window_end(&to.strftime("%H:%M").to_string(), now)?;
+    // The window that ends at that time started at the last `FROM` before it.
+    let zoned = |day: Date, time: Time| day.to_datetime(time).to_zoned(now.time_zone().clone()).map_err(|_| wrong());
+    let last_day = end.to_zoned(now.time_zone().clone()).date();
+    let day_before = last_day.yesterday().map_err(|_| wrong())?;
+    let begin = zoned(if from < to { last_day } else { day_before }, from)?;
+    if begin <= *now { Ok(end) } else { Ok(zoned(day_before, to)?.timestamp()) }
+}
+
+impl Closing {
+    pub(crate) fn of(time: Timestamp, next: &'static str) -> Self {
+        let left = Duration::try_from(time.duration_since(Timestamp::now())).unwrap_or_default();
+        let said = time.to_zoned(TimeZone::system()).strftime("%Y-%m-%d %H:%M:%S %:z").to_string();
+        Self { at: Instant::now() + left, said, next }
+    }
+
+    /// Checks that one more turn fits, given the duration of the slowest turn so far.
+    pub(crate) fn fits(&self, slowest: Option<Duration>) -> Result<(), Halt> {
+        let left = self.at.saturating_duration_since(Instant::now());
+        let halt = |reason: String| Err(Halt::new(Fault::Stopped, reason, self.next));
+        if left.is_zero() {
+            return halt(format!("the window closed at {}", self.said));
+        }
+        let needed = slowest.unwrap_or_default() * MARGIN_IN_HALVES / 2;
+        if needed <= left {
+            return Ok(());
+        }
+        let (left, needed) = (left.as_secs_f64(), needed.as_secs_f64());
+        let slowest = slowest.unwrap_or_default().as_secs_f64();
+        halt(format!(
+            "the window closes at {}, in {left:.0} s; the slowest host so far took {slowest:.1} s, so the next may take {needed:.1} s",
+            self.said
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(now: &str, text: &str) -> Result<String, String> {
+        let now: Zoned = now.parse::<DateTime>().unwrap().to_zoned(TimeZone::UTC).unwrap();
+        window_end(text, &now).map(|time| time.to_zoned(now.time_zone().clone()).strftime("%F %T").to_string())
+    }
+
+    #[test]
+    fn a_time_of_day_means_its_next_occurrence() {
+        let night = "2026-11-27T23:30:00";
+        assert_eq!(at(night, "04:00").unwrap(), "2026-11-28 04:00:00");
+        assert_eq!(at(night, "23:45").unwrap(), "2026-11-27 23:45:00");
+        assert_eq!(at(night, "23:30:00").unwrap(), "2026-11-28 23:30:00");
+        assert_eq!(at(night, "2026-11-28 04:00").unwrap(), "2026-11-28 04:00:00");
+        assert_eq!(at(night, "2026-11-28T04:00:00+01:00").unwrap(), "2026-11-28 03:00:00");
+        assert_eq!(at(night, "+90m").unwrap(), "2026-11-28 01:00:00");
+        assert_eq!(at(night, "+1h30m").unwrap(), "2026-11-28 01:00:00");
+        for wrong in ["", "4", "25:00", "tomorrow", "+x", "04:00 pm", "240"] {
+            assert!(at(night, wrong).unwrap_err().contains("is not a time"), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn a_daily_window_may_start_before_midnight() {
+        let within = |now: &str, text: &str| {
+            let now: Zoned = now.parse::<DateTime>().unwrap().to_zoned(TimeZone::UTC).unwrap();
+            let end = window_of_day(text, &now).unwrap();
+            (end > now.timestamp()).then(|| end.to_zoned(TimeZone::UTC).strftime("%F %H:%M").to_string())
+        };
+        assert_eq!(within("2026-11-28T02:30", "02:00-04:00").as_deref(), Some("2026-11-28 04:00"));
+        assert_eq!(within("2026-11-28T02:00", "02:00-04:00").as_deref(), Some("2026-11-28 04:00"));
+        assert_eq!(within("2026-11-28T08:30", "02:00-04:00"), None);
+        assert_eq!(within("2026-11-28T01:59", "02:00-04:00"), None);
+        assert_eq!(within("2026-11-27T23:30", "22:00-04:00").as_deref(), Some("2026-11-28 04:00"));
+        assert_eq!(within("2026-11-28T03:00", "22:00-04:00").as_deref(), Some("2026-11-28 04:00"));
+        assert_eq!(within("2026-11-28T12:00", "22:00-04:00"), None);
+        let now = Zoned::now();
+        assert!(["", "04:00", "2-4", "02:00-25:00"].iter().all(|text| window_of_day(text, &now).is_err()));
+    }
+
+    #[test]
+    fn a_turn_must_fit_with_a_margin_of_half_its_time() {
+        let closing = Closing { at: Instant::now() + Duration::from_secs(100), said: "then".to_owned(), next: "" };
+        let seconds = |seconds| Some(Duration::from_secs(seconds));
+        assert!(closing.fits(None).is_ok() && closing.fits(seconds(60)).is_ok());
+        let halt = closing.fits(seconds(70)).unwrap_err();
+        assert_eq!(halt.fault, Fault::Stopped);
+        assert!(halt.reason().contains("took 70.0 s, so the next may take 105.0 s"), "{}", halt.reason());
+        let over = Closing { at: Instant::now(), ..closing };
+        assert!(over.fits(None).unwrap_err().reason().contains("closed at then"));
+    }
+}
