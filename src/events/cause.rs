@@ -31,6 +31,12 @@ impl Cause {
         Self { host: Some(host.to_owned()), ..Self::new(what) }
     }
 
+    /// Leaves out the host if it is this one, for a text that names the host already.
+    pub(crate) fn without_host(mut self, host: &str) -> Self {
+        self.host.take_if(|own| own == host);
+        self
+    }
+
     /// Returns the host and the first line of what happened.
     #[must_use]
     pub fn summary(&self) -> Self {

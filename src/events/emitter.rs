@@ -145,9 +145,10 @@ fn without_secrets(mut kind: Kind) -> Kind {
             censor(result);
             *item = Value::String("(censored)".to_owned());
         }
-        Kind::TaskEnded { result, diff, .. } if is_secret(result) => {
+        Kind::TaskEnded { result, diff, cause, .. } if is_secret(result) => {
             censor(result);
             diff.clear();
+            *cause = None;
         }
         _ => {}
     }
@@ -247,6 +248,16 @@ mod tests {
     }
 
     #[test]
+    fn a_result_that_is_not_logged_has_no_cause() {
+        let ended = serde_json::json!({
+            "event": "task_ended", "host": "n1", "task": "t", "status": "failed", "changed": false, "diff": [],
+            "result": {"_ansible_no_log": true}, "cause": {"host": "n1", "what": "hunter2"},
+        });
+        let shown = without_secrets(serde_json::from_value(ended).unwrap());
+        assert!(matches!(shown, Kind::TaskEnded { cause: None, .. }));
+    }
+
+    #[test]
     fn no_sink_sees_what_the_mask_hides() {
         let (emitter, vital, reader) = emitter(u64::MAX, u64::MAX);
         let emitter = emitter.masking(|text| text.contains("hunter2").then(|| text.replace("hunter2", "***")));
@@ -261,6 +272,7 @@ mod tests {
                 fault: None,
                 result,
                 diff: Vec::new(),
+                cause: None,
                 delegated_to: None,
                 place: String::new(),
             })
@@ -291,6 +303,7 @@ mod tests {
                     before: String::new(),
                     after: "hunter2".to_owned(),
                 }],
+                cause: None,
                 delegated_to: None,
                 place: String::new(),
             })

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value};
 
-use super::Kind;
+use super::{Cause, Kind};
 
 /// Returns a text without its secrets; `None` if there are none in it.
 pub(super) type Mask = dyn Fn(&str) -> Option<String> + Send + Sync;
@@ -10,9 +10,10 @@ pub(super) type Mask = dyn Fn(&str) -> Option<String> + Send + Sync;
 /// Hides the secrets in what tasks returned, in messages and in the names of tasks.
 pub(super) fn mask(kind: &mut Kind, mask: &Mask) {
     match kind {
-        Kind::TaskEnded { task, result, diff, .. } => {
+        Kind::TaskEnded { task, result, diff, cause, .. } => {
             in_text(task, mask);
             in_map(result, mask);
+            *cause = cause.take().and_then(|cause| masked_cause(*cause, mask)).map(Box::new);
             for diff in diff {
                 in_text(&mut diff.before, mask);
                 in_text(&mut diff.after, mask);
@@ -44,6 +45,16 @@ pub(super) fn mask(kind: &mut Kind, mask: &Mask) {
     }
 }
 
+/// Returns the cause without its secrets; `None` if a secret spans its parts. Reports then use the masked message.
+fn masked_cause(mut cause: Cause, mask: &Mask) -> Option<Cause> {
+    let mut message = cause.to_string();
+    in_text(&mut message, mask);
+    for part in cause.host.iter_mut().chain([&mut cause.what]).chain(&mut cause.next).chain(&mut cause.notes) {
+        in_text(part, mask);
+    }
+    (cause.to_string() == message).then_some(cause)
+}
+
 fn in_text(text: &mut String, mask: &Mask) {
     if let Some(masked) = mask(text) {
         *text = masked;
@@ -69,5 +80,26 @@ fn in_map(map: &mut Map<String, Value>, mask: &Mask) {
     map.values_mut().for_each(|value| in_value(value, mask));
     if map.keys().any(|key| mask(key).is_some()) {
         *map = std::mem::take(map).into_iter().map(|(key, value)| (mask(&key).unwrap_or(key), value)).collect();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn without(secret: &'static str) -> Option<String> {
+        let cause = Cause { next: Some("c-key".into()), notes: vec!["d-key".into()], ..Cause::on("a-key", "b-key") };
+        let mask = move |text: &str| text.contains(secret).then(|| text.replace(secret, "*"));
+        masked_cause(cause, &mask).map(|cause| cause.to_string())
+    }
+
+    #[test]
+    fn a_secret_is_hidden_in_each_part_of_a_cause() {
+        assert_eq!(without("key").unwrap(), "a-*: b-*\nnext: c-*\nd-*");
+    }
+
+    #[test]
+    fn a_cause_is_dropped_if_a_secret_spans_its_parts() {
+        assert_eq!(["key: b", "key\nnext: c", "key\nd"].map(without), [None, None, None]);
     }
 }

@@ -4,6 +4,7 @@ mod cause;
 mod earlier;
 mod emitter;
 mod fault;
+mod margin;
 mod masking;
 mod owed;
 mod queued;
@@ -15,8 +16,10 @@ mod stream;
 
 pub use cause::Cause;
 pub use earlier::cause_in;
+pub(crate) use earlier::{advises_resume, with_fields, without_unreachable};
 pub use emitter::Emitter;
 pub use fault::Fault;
+pub(crate) use margin::Margin;
 pub use owed::{Changed, Owed};
 pub(crate) use reason::reason;
 pub use remaining::remaining;

@@ -82,7 +82,7 @@ impl Owed {
             }
             Kind::TaskEnded { host, task, place, status, changed, .. } => {
                 self.now.ended.insert(host.clone());
-                self.ended(host, (task, place), *status, *changed);
+                self.ended(host, task, place, *status, *changed);
             }
             Kind::HandlersLeft { handler, hosts } => {
                 let known = self.handlers.iter().flat_map(|(name, hosts)| hosts.iter().map(move |host| (name, host)));
@@ -97,7 +97,7 @@ impl Owed {
         }
     }
 
-    fn ended(&mut self, host: &str, (task, place): (&str, &str), status: Status, changed: bool) {
+    fn ended(&mut self, host: &str, task: &str, place: &str, status: Status, changed: bool) {
         let is_here = |change: &&mut Changed| change.host == host;
         match status {
             // Its handlers are named at the end of the run.
@@ -188,6 +188,7 @@ mod tests {
                     fault: (end == "-").then_some(Fault::Failed),
                     result: Map::new(),
                     diff: Vec::new(),
+                    cause: None,
                     delegated_to: None,
                     place: now.clone(),
                 },

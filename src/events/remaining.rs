@@ -1,26 +1,31 @@
 //! Whether a cluster keeps its quorum while a host is stopped, as the guard's answers say it.
 
-use super::Verdict;
-
-/// The words between the two numbers.
-const BETWEEN: &str = " remain, quorum is ";
+use super::earlier::margin_in;
+use super::{Margin, Verdict};
 
 /// Returns the end of a guard's reason: how many members remain while one is stopped, and how many must.
 #[must_use]
 pub fn remaining(left: usize, quorum: usize) -> String {
-    format!("{left}{BETWEEN}{quorum}")
+    format!("{left} remain, quorum is {quorum}")
 }
 
 impl Verdict {
-    /// Returns whether the members that remain are enough for the cluster to serve; `None` if the reason does not say so.
+    /// Returns whether the members that remain are enough for the cluster to serve; `None` if that is not known.
     ///
     /// The operator may accept that a cluster of one or two members does not serve for a while.
     #[must_use]
     pub fn keeps_quorum(&self) -> Option<bool> {
-        let (before, behind) = self.reason.split_once(BETWEEN)?;
-        let left: usize = before.rsplit(' ').next()?.parse().ok()?;
-        let digits = behind.find(|c: char| !c.is_ascii_digit()).unwrap_or(behind.len());
-        Some(left >= behind.get(..digits)?.parse().ok()?)
+        self.margin().or_else(|| margin_in(&self.reason)).map(Margin::keeps_quorum)
+    }
+
+    /// Returns a permission with the numbers behind it, if they are known.
+    pub(crate) fn permission(reason: String, margin: Option<Margin>) -> Self {
+        Self { may: true, reason, left: margin.map(|margin| margin.left), quorum: margin.map(|margin| margin.quorum) }
+    }
+
+    /// Returns the verdict's numbers, if it has both.
+    pub(crate) fn margin(&self) -> Option<Margin> {
+        Some(Margin { left: self.left?, quorum: self.quorum? })
     }
 }
 

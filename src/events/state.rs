@@ -146,10 +146,10 @@ impl State {
             Kind::ActBegins { host, act } => {
                 self.open_acts.insert(host.clone(), act.clone());
             }
-            Kind::TaskEnded { host, task, status, changed, fault, result, place, .. } => {
+            Kind::TaskEnded { host, task, status, changed, fault, cause, result, place, .. } => {
                 self.task_ended(host, *status, *changed, *fault, result);
                 if matches!(status, Status::Failed | Status::Unreachable) {
-                    self.failures.insert(host.clone(), TaskFailure::of(task, place, result));
+                    self.failures.insert(host.clone(), TaskFailure::of(host, task, place, result, cause.as_deref()));
                 }
             }
             Kind::Rescued { host } => self.rescued(host),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::Fault;
+use super::{Cause, Fault};
 
 /// One event of a run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -58,7 +58,7 @@ pub struct Verdict {
     /// How many voters serve while the host's members are stopped. Of several clusters, the one with the fewest to spare counts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left: Option<usize>,
-    /// How many voters that cluster needs to serve.
+    /// How many voters that cluster needs to serve; 0 if the host has no member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quorum: Option<usize>,
 }
@@ -345,6 +345,9 @@ pub enum Kind {
         changed: bool,
         /// The kind of failure, if the task failed.
         fault: Option<Fault>,
+        /// The facts of the result's `msg`, if it names a host or a next step. Missing in older journals, and if `no_log` is set.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        cause: Option<Box<Cause>>,
         /// The result as registered, censored if `no_log` is set.
         result: Map<String, Value>,
         /// The changes to files, if requested.

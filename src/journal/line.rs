@@ -104,6 +104,21 @@ mod tests {
     use crate::events::Kind;
 
     #[test]
+    fn lines_without_causes_and_numbers_keep_their_checksums_and_their_chain() {
+        let mut prev = first_sum("x");
+        for text in [
+            r#"{"seq":0,"at":"1970-01-01T00:00:00Z","elapsed":{"secs":0,"nanos":0},"event":"stop_asked","host":"n1","verdict":{"may":true,"reason":"2 remain, quorum is 2"},"format":2,"prev":"73cb3858a687a8494ca3323053016282f3dad39d42cf62ca4e79dda2aac7d9ac","crc":"e7f510d1"}"#,
+            r#"{"seq":1,"at":"1970-01-01T00:00:00Z","elapsed":{"secs":0,"nanos":0},"event":"task_ended","host":"n1","task":"t","status":"failed","changed":false,"fault":"failed","result":{"msg":"n1: no"},"diff":[],"delegated_to":null,"prev":"d7d017474907cdb305c741c32b49282cb844fa2e4a39da345a0d857d5285b8fd","crc":"3ef68a37"}"#,
+        ] {
+            let line = read(text.as_bytes()).unwrap();
+            assert_eq!(line.prev.as_ref(), Some(&prev));
+            let written = of_event(&line.event, &prev, line.event.seq == 0).unwrap();
+            assert_eq!(written, format!("{text}\n").as_bytes());
+            prev = sum(&written);
+        }
+    }
+
+    #[test]
     fn the_end_of_a_window_is_read_as_it_is_and_as_it_was_written() {
         let (end, left) = ("2026-12-22 05:00".to_owned(), Duration::from_secs(60));
         let kind = Kind::WindowEnds { at: end.clone(), left };

@@ -45,7 +45,7 @@ impl Head {
         self.0.lock().clone()
     }
 
-    fn is(&self, sum: &str) {
+    fn set(&self, sum: &str) {
         *self.0.lock() = Some(sum.to_owned());
     }
 }
@@ -106,7 +106,7 @@ impl Journal {
         };
         synced.map_err(|error| failed("sync", &error, &self.folder))?;
         if matches!(event.kind, Kind::RunEnded { .. }) {
-            self.head.is(&self.prev);
+            self.head.set(&self.prev);
         }
         Ok(())
     }

@@ -70,8 +70,8 @@ fn of_failure(host: &str, failure: &TaskFailure, halted: &str) -> String {
     if !failure.place.is_empty() {
         text.push_str(&format!(" ({})", escaped_line(&failure.place)));
     }
-    if let Some(why) = failure.why.as_deref().filter(|why| !halted.contains(why)) {
-        text.push_str(&format!(": {}", escaped_line(why.strip_prefix(&format!("{host}: ")).unwrap_or(why))));
+    if let Some(cause) = failure.cause.clone().filter(|cause| !halted.contains(&cause.to_string())) {
+        text.push_str(&format!(": {}", escaped_line(&cause.without_host(host).to_string())));
     }
     text
 }

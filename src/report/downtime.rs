@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::events::{Event, Kind, Status};
+use crate::events::{Event, Kind, Phase, Status, with_fields};
 
 /// A time in which a member did not serve. Times count from the start of the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,6 +12,13 @@ pub(super) struct Downtime {
     pub(super) from: Duration,
     pub(super) to: Duration,
     pub(super) known: Known,
+}
+
+impl Downtime {
+    /// Returns for how long the member did not serve.
+    pub(super) fn length(&self) -> Duration {
+        self.to.saturating_sub(self.from)
+    }
 }
 
 /// How well the limits of a [`Downtime`] are known.
@@ -41,8 +48,13 @@ struct Watch {
 /// Returns the times in which members were down, in the order of their ends.
 pub(super) fn of(events: &[Event]) -> Vec<Downtime> {
     let mut watch = Watch::default();
+    let has_phases = events.iter().any(|event| matches!(event.kind, Kind::MemberPhase { .. }));
     for event in events {
-        watch.follow(event);
+        if has_phases {
+            watch.follow(&event.kind, event.elapsed);
+        } else {
+            watch.follow(&with_fields(&event.kind), event.elapsed);
+        }
     }
     let end = events.last().map_or(Duration::ZERO, |event| event.elapsed);
     let Watch { mut found, stopped, serving, by_task, .. } = watch;
@@ -56,10 +68,14 @@ pub(super) fn of(events: &[Event]) -> Vec<Downtime> {
 }
 
 impl Watch {
-    fn follow(&mut self, event: &Event) {
-        let now = event.elapsed;
-        match &event.kind {
-            Kind::Progress { host, act, text, .. } if act == "member" => self.step(host, text, now),
+    fn follow(&mut self, kind: &Kind, now: Duration) {
+        match kind {
+            Kind::MemberPhase { host, phase: Phase::Down } => {
+                self.stopped.entry(host.clone()).or_insert(now);
+            }
+            Kind::MemberPhase { host, phase: Phase::Serving } => {
+                self.serving.insert(host.clone(), now);
+            }
             Kind::MemberRolled { host, down, .. } => {
                 self.stopped.remove(host);
                 // Some time passes between a member's first answer and its end as a member that has caught up.
@@ -78,19 +94,6 @@ impl Watch {
             // The queue gives permission to the next host only when the member is back, and a task ends after that.
             Kind::TaskEnded { host, status, .. } if *status != Status::Unreachable && !self.alone.contains(host) => {
                 self.back_from_task(host, now);
-            }
-            _ => {}
-        }
-    }
-
-    /// Follows the log of a transaction, whose lines begin with a status word.
-    fn step(&mut self, host: &str, text: &str, now: Duration) {
-        match text.split([' ', ':']).next() {
-            Some("stopping" | "stopped" | "starting") => {
-                self.stopped.entry(host.to_owned()).or_insert(now);
-            }
-            Some("serving") => {
-                self.serving.insert(host.to_owned(), now);
             }
             _ => {}
         }
@@ -163,9 +166,17 @@ mod tests {
             fault: None,
             result: Map::new(),
             diff: Vec::new(),
+            cause: None,
             delegated_to: None,
             place: String::new(),
         }
+    }
+
+    #[test]
+    fn the_log_is_not_read_if_the_run_reports_phases() {
+        let phase = |phase| Kind::MemberPhase { host: "n1".into(), phase };
+        let all = vec![step("starting"), phase(Phase::Down), phase(Phase::Serving), step("serving")];
+        assert_eq!(found(all), [("n1".to_owned(), 1, 2, Known::AtMost)]);
     }
 
     #[test]

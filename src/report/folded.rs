@@ -11,7 +11,7 @@ use super::hosts::{named, together};
 use super::lost;
 use super::style::{Style, Tone};
 use super::value::{block, line, lines, of_cluster, of_result, of_stop_to_come, of_unasked, of_way};
-use crate::events::{Event, Kind, Seen, Sink, SinkError, Status};
+use crate::events::{Cause, Event, Kind, Seen, Sink, SinkError, Status, with_fields, without_unreachable};
 
 /// How often the counter of answers turns.
 const TURN: Duration = Duration::from_millis(200);
@@ -41,26 +41,26 @@ struct Answer {
 }
 
 impl Answer {
-    fn of(host: &str, status: Status, changed: bool, result: &Map<String, Value>) -> Self {
-        let text = |key: &str| result.get(key).and_then(Value::as_str).unwrap_or_default().to_owned();
-        // Without the host's name, the same reason is the same text for all hosts.
-        let why = || {
-            let msg = text("msg");
-            let why = msg.strip_prefix(&format!("{host}: ")).unwrap_or(&msg);
-            why.strip_prefix("unreachable: ").unwrap_or(why).to_owned()
-        };
+    fn of(host: &str, status: Status, changed: bool, result: &Map<String, Value>, cause: Option<&Cause>) -> Self {
         let rc = result.get("rc").and_then(Value::as_i64).map(|rc| format!("rc={rc}"));
         let (tone, verdict) = match status {
             Status::Ok if changed => (Tone::Changed, rc.unwrap_or_else(|| "changed".to_owned())),
             Status::Ok => (Tone::Ok, rc.unwrap_or_else(|| "ok".to_owned())),
-            Status::Skipped => (Tone::Skipped, format!("skipped {}", text("skip_reason"))),
-            Status::Failed | Status::Ignored => (Tone::Failed, rc.unwrap_or_else(|| format!("FAILED: {}", why()))),
-            Status::Unreachable => (Tone::Failed, format!("UNREACHABLE: {}", why())),
+            Status::Skipped => (Tone::Skipped, format!("skipped {}", text_of(result, "skip_reason"))),
+            Status::Failed | Status::Ignored => {
+                (Tone::Failed, rc.unwrap_or_else(|| format!("FAILED: {}", why(host, cause))))
+            }
+            Status::Unreachable => (Tone::Failed, format!("UNREACHABLE: {}", why(host, cause))),
         };
         let says_all = result.contains_key("rc") || matches!(status, Status::Skipped | Status::Unreachable);
-        let fields = if says_all { String::new() } else { of_result(result, status != Status::Ok) };
-        let of_command = |key: &str| if says_all { text(key) } else { String::new() };
-        Self { tone, verdict, fields, stdout: of_command("stdout"), stderr: of_command("stderr") }
+        let mut answer = Self { tone, verdict, fields: String::new(), stdout: String::new(), stderr: String::new() };
+        if says_all {
+            answer.stdout = text_of(result, "stdout");
+            answer.stderr = text_of(result, "stderr");
+        } else {
+            answer.fields = of_result(result, status != Status::Ok);
+        }
+        answer
     }
 
     /// Returns the lines of the verdict but the first.
@@ -81,6 +81,16 @@ impl Answer {
         }
         text
     }
+}
+
+/// Returns why a task failed. Without the host's name, the same reason is the same text for all hosts.
+fn why(host: &str, cause: Option<&Cause>) -> String {
+    let text = cause.cloned().unwrap_or_default().without_host(host).to_string();
+    without_unreachable(&text).to_owned()
+}
+
+fn text_of(result: &Map<String, Value>, key: &str) -> String {
+    result.get(key).and_then(Value::as_str).unwrap_or_default().to_owned()
 }
 
 impl<W: Write + Send> Folded<W> {
@@ -167,18 +177,18 @@ impl<W: Write + Send> Sink for Folded<W> {
             _ => {}
         }
         match &event.kind {
-            Kind::TaskEnded { .. } | Kind::Progress { .. } => self.told(event),
+            Kind::TaskEnded { .. } | Kind::Progress { .. } => self.show(event),
             // A line must not meet the counter.
-            _ => self.answered.clone().suspend(|| self.told(event)),
+            _ => self.answered.clone().suspend(|| self.show(event)),
         }
     }
 }
 
 impl<W: Write + Send> Folded<W> {
-    fn told(&mut self, event: &Event) -> Result<(), SinkError> {
-        let written = match &event.kind {
-            Kind::TaskEnded { host, status, changed, result, .. } => {
-                self.take(host, Answer::of(host, *status, *changed, result));
+    fn show(&mut self, event: &Event) -> Result<(), SinkError> {
+        let written = match with_fields(&event.kind).as_ref() {
+            Kind::TaskEnded { host, status, changed, result, cause, .. } => {
+                self.take(host, Answer::of(host, *status, *changed, result, cause.as_deref()));
                 Ok(())
             }
             Kind::Warning { text } => {
@@ -240,6 +250,7 @@ mod tests {
             fault: None,
             result: result.as_object().unwrap().clone(),
             diff: Vec::new(),
+            cause: None,
             delegated_to: None,
             place: String::new(),
         };
@@ -271,6 +282,13 @@ n4 | UNREACHABLE: no route
 n9 | NOT RUN: why
 ";
         assert_eq!(text, expected);
+    }
+
+    #[test]
+    fn only_the_own_host_of_a_cause_is_left_out() {
+        let cause = Cause::on("bastion", "unreachable: no route");
+        assert_eq!(why("bastion", Some(&cause)), "no route");
+        assert_eq!(why("n1", Some(&cause)), "bastion: unreachable: no route");
     }
 
     #[test]

@@ -58,7 +58,8 @@ pub fn junit(events: &[Event]) -> Result<String, String> {
                 let Some(suite) = suites.last_mut() else { continue };
                 let took = event.elapsed.saturating_sub(started);
                 let why = reason(result).unwrap_or_default();
-                suite.add((&format!("[{host}] {task}"), host), took, *status, (&why, &of_result(result, false), place));
+                let details = format!("{place}\n{}", of_result(result, false));
+                suite.add(&format!("[{host}] {task}"), host, took, *status, &why, &details);
             }
             // A run that stops between two tasks has failed too.
             Kind::Halted { reason, .. } => {
@@ -67,10 +68,12 @@ pub fn junit(events: &[Event]) -> Result<String, String> {
                 }
                 if let Some(suite) = suites.last_mut() {
                     suite.add(
-                        ("the run stopped here", "run"),
+                        "the run stopped here",
+                        "run",
                         Duration::ZERO,
                         Status::Unreachable,
-                        (reason, reason, ""),
+                        reason,
+                        &format!("\n{reason}"),
                     );
                 }
             }
@@ -94,15 +97,9 @@ impl Suite {
         Self { name: escaped_line(name), ..Self::default() }
     }
 
-    /// Adds a case: its name and host, and why it failed, with the details and the task's place. What XML 1.0 cannot contain, such as most control
+    /// Adds a case: its name and host, and why it failed, with the details. What XML 1.0 cannot contain, such as most control
     /// characters, is shown as escapes.
-    fn add(
-        &mut self,
-        (name, host): (&str, &str),
-        took: Duration,
-        status: Status,
-        (why, text, place): (&str, &str, &str),
-    ) {
+    fn add(&mut self, name: &str, host: &str, took: Duration, status: Status, why: &str, details: &str) {
         let (kind, count) = match status {
             Status::Ok | Status::Ignored => ("", None),
             Status::Skipped => ("skipped", Some(&mut self.skipped)),
@@ -113,14 +110,13 @@ impl Suite {
         self.tests += 1;
         self.took += took;
         let message = escaped_line(why.lines().next().unwrap_or_default());
-        let (name, host) = (escaped_line(name), escaped_line(host));
         self.cases.push(Case {
-            name,
-            host,
+            name: escaped_line(name),
+            host: escaped_line(host),
             seconds: seconds(took),
             kind,
             message,
-            text: escaped(&format!("{place}\n{text}")),
+            text: escaped(details),
         });
     }
 }
@@ -141,6 +137,7 @@ mod tests {
             fault: None,
             result: json!({ "msg": msg }).as_object().unwrap().clone(),
             diff: Vec::new(),
+            cause: None,
             delegated_to: None,
             place: "p.yml:3:5".into(),
         };

@@ -8,7 +8,7 @@ use jiff::tz::TimeZone;
 use super::downtime::{self, Downtime, Known};
 use super::value::line;
 use super::{duration, escaped_line};
-use crate::events::{Event, Fault, Kind, Rolled, Standing, State, Status};
+use crate::events::{Event, Fault, Kind, Margin, Rolled, Standing, State, Status, advises_resume, with_fields};
 
 /// The number of hosts that are named; more are counted.
 const NAMED: usize = 3;
@@ -147,25 +147,22 @@ fn unasked(state: &State) -> BTreeSet<&str> {
 }
 
 fn how_long(down: &[Downtime], unasked: &BTreeSet<&str>) -> String {
-    let of = |known: Known| down.iter().filter(move |one| one.known == known);
-    let hosts = |known: Known| of(known).map(|one| one.host.as_str()).collect::<BTreeSet<_>>();
-    let took = |one: &Downtime| one.to.saturating_sub(one.from);
     let mut parts = Vec::new();
-    let measured = hosts(Known::Measured);
-    if let (Some(least), Some(most)) = (of(Known::Measured).map(took).min(), of(Known::Measured).map(took).max()) {
+    let measured = hosts(down, Known::Measured);
+    if let (Some(least), Some(most)) = (lengths(down, Known::Measured).min(), lengths(down, Known::Measured).max()) {
         let range = if duration(least) == duration(most) {
             duration(most)
         } else {
             format!("{} to {}", duration(least), duration(most))
         };
-        let times = of(Known::Measured).count();
+        let times = lengths(down, Known::Measured).count();
         let again = if times > measured.len() { " each time" } else { "" };
         parts.push(format!("{} for {range}{again}", counted(measured.len(), "member")));
     }
-    if let Some(most) = of(Known::AtMost).map(took).max() {
-        parts.push(format!("{} for {} at most", named(&hosts(Known::AtMost)), duration(most)));
+    if let Some(most) = lengths(down, Known::AtMost).max() {
+        parts.push(format!("{} for {} at most", named(&hosts(down, Known::AtMost)), duration(most)));
     }
-    let lost = hosts(Known::NotBack);
+    let lost = hosts(down, Known::NotBack);
     if !lost.is_empty() {
         parts.push(format!("{} not seen to come back", named(&lost)));
     }
@@ -175,12 +172,18 @@ fn how_long(down: &[Downtime], unasked: &BTreeSet<&str>) -> String {
     if parts.is_empty() { "no member was stopped".to_owned() } else { parts.join("; ") }
 }
 
+/// Returns the lengths of the down times of one kind.
+fn lengths(down: &[Downtime], known: Known) -> impl Iterator<Item = Duration> {
+    down.iter().filter(move |one| one.known == known).map(Downtime::length)
+}
+
+/// Returns the hosts with down times of one kind.
+fn hosts(down: &[Downtime], known: Known) -> BTreeSet<&str> {
+    down.iter().filter(|one| one.known == known).map(|one| one.host.as_str()).collect()
+}
+
 fn served(state: &State, events: &[Event], down: &[Downtime]) -> String {
-    let permitted = events.iter().filter_map(|event| match &event.kind {
-        Kind::GuardAsked { verdict, .. } | Kind::StopAsked { verdict, .. } if verdict.may => Some(verdict),
-        _ => None,
-    });
-    let too_small = permitted.clone().any(|verdict| verdict.keeps_quorum() == Some(false));
+    let keeps_quorum = narrowest_margin(events).map(Margin::keeps_quorum);
     let unguarded: BTreeSet<&str> =
         state.clusters.iter().flat_map(|seen| &seen.unguarded).map(String::as_str).collect();
     match state.worst() {
@@ -189,13 +192,22 @@ fn served(state: &State, events: &[Event], down: &[Downtime]) -> String {
         _ if !state.unasked.is_empty() => {
             format!("not known: the guard was not asked about a stop on {}", named(&unasked(state)))
         }
-        _ if too_small && !down.is_empty() => {
-            let whole: Duration = down.iter().map(|one| one.to.saturating_sub(one.from)).sum();
+        _ if down.is_empty() => "not affected".to_owned(),
+        _ if keeps_quorum == Some(false) => {
+            let whole: Duration = down.iter().map(Downtime::length).sum();
             format!("no, for {}: the cluster is too small to go on without a member", duration(whole))
         }
-        _ if down.is_empty() => "not affected".to_owned(),
+        _ if keeps_quorum.is_none() => "not known: the journal does not say how many members remained".to_owned(),
         _ => "yes, the cluster kept its quorum".to_owned(),
     }
+}
+
+/// Returns the numbers of the permission that left the fewest voters to spare, if they are known.
+fn narrowest_margin(events: &[Event]) -> Option<Margin> {
+    Margin::narrowest(events.iter().filter_map(|event| match with_fields(&event.kind).as_ref() {
+        Kind::GuardAsked { verdict, .. } | Kind::StopAsked { verdict, .. } if verdict.may => Some(verdict.margin()),
+        _ => None,
+    }))
 }
 
 fn next(state: &State, goes_on: bool) -> String {
@@ -208,7 +220,7 @@ fn next(state: &State, goes_on: bool) -> String {
     // A single command is not kept as a playbook is.
     let again = if state.command == "exec" { "run the command again".to_owned() } else { again };
     let halted = state.halt.as_ref().map(|halt| halt.next.as_str()).filter(|next| !next.is_empty());
-    if let Some(next) = halted.filter(|next| state.job().is_none() || !next.contains("quorate resume")) {
+    if let Some(next) = halted.filter(|next| state.job().is_none() || !advises_resume(next)) {
         return line(next);
     }
     match state.ended {

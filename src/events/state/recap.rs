@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::State;
-use crate::events::{Fault, Status, reason};
+use crate::events::{Cause, Fault, Status, cause_in, reason};
 
 /// The counters of one host in the recap, counted as Ansible counts.
 ///
@@ -36,13 +36,18 @@ pub struct TaskFailure {
     pub place: String,
     /// The first line of the message; with `no_log`, that the result is hidden.
     pub why: Option<String>,
+    /// The facts of `why`: the host that it names, and what happened.
+    pub cause: Option<Cause>,
 }
 
 impl TaskFailure {
-    pub(super) fn of(task: &str, place: &str, result: &Map<String, Value>) -> Self {
+    pub(super) fn of(host: &str, task: &str, place: &str, result: &Map<String, Value>, cause: Option<&Cause>) -> Self {
         let why = reason(result).or_else(|| result.get("censored")?.as_str().map(Into::into));
+        // The reason of a loop or a command is not the task's own message, which the event's cause describes.
+        let cause = cause.filter(|_| why.as_deref() == result.get("msg").and_then(Value::as_str));
         let why = why.and_then(|msg| Some(msg.lines().next()?.to_owned()));
-        Self { task: task.to_owned(), place: place.to_owned(), why }
+        let cause = why.as_deref().map(|why| cause.map_or_else(|| cause_in(why, host), Cause::summary));
+        Self { task: task.to_owned(), place: place.to_owned(), why, cause }
     }
 }
 

@@ -35,6 +35,7 @@ fn ended(status: Status, changed: bool, fault: Option<Fault>) -> Kind {
         fault,
         result: Map::new(),
         diff: Vec::new(),
+        cause: None,
         delegated_to: None,
         place: String::new(),
     }

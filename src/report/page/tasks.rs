@@ -103,7 +103,7 @@ pub(super) fn of(events: &[Event]) -> Vec<Part> {
                 let Some(task) = parts.last_mut().and_then(|part| part.tasks.get_mut(now)) else { continue };
                 let is_failure = matches!(status, Status::Failed | Status::Unreachable | Status::Ignored);
                 let text = if is_failure { of_items + &of_result(result, false) } else { String::new() };
-                task.ended(host, (*status, *changed), is_failure, text, diff);
+                task.ended(host, *status, *changed, is_failure, text, diff);
             }
             _ => {}
         }
@@ -122,7 +122,7 @@ impl Task {
         Self { name, is_handler, place, state: "ok", summary: String::new(), results: Vec::new(), counts: [0; 5] }
     }
 
-    fn ended(&mut self, host: &str, (status, changed): (Status, bool), is_failure: bool, text: String, diffs: &[Diff]) {
+    fn ended(&mut self, host: &str, status: Status, changed: bool, is_failure: bool, text: String, diffs: &[Diff]) {
         let word = match status {
             Status::Failed => 0,
             Status::Unreachable => 1,

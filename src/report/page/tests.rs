@@ -23,6 +23,7 @@ fn ended(host: &str, status: Status, msg: &str, after: &str) -> Kind {
         fault: None,
         result: json!({ "msg": msg }).as_object().unwrap().clone(),
         diff: vec![Diff { path: "/etc/motd".into(), before: String::new(), after: after.into() }],
+        cause: None,
         delegated_to: None,
         place: "t:1:1".into(),
     }

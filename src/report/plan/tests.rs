@@ -43,7 +43,18 @@ fn ended(host: &str, task: &str, status: Status, changed: bool, diff: Vec<Diff>)
     let result = json!({ "msg": "the disk is full\nit has no room" }).as_object().unwrap().clone();
     let fault = (status == Status::Failed).then_some(Fault::Refused);
     let (host, task) = (host.to_owned(), task.to_owned());
-    Kind::TaskEnded { host, task, status, changed, fault, result, diff, delegated_to: None, place: String::new() }
+    Kind::TaskEnded {
+        host,
+        task,
+        status,
+        changed,
+        fault,
+        result,
+        diff,
+        cause: None,
+        delegated_to: None,
+        place: String::new(),
+    }
 }
 
 fn act(host: &str, act: &str) -> Kind {
@@ -162,8 +173,18 @@ fn a_plan_counts_each_task_that_would_run_once() {
             unreachable!("it is a task's end")
         };
         let place = "p.yml:4:5".to_owned();
-        let end =
-            Kind::TaskEnded { host: host.clone(), task, status, changed, fault, result, diff, delegated_to, place };
+        let end = Kind::TaskEnded {
+            host: host.clone(),
+            task,
+            status,
+            changed,
+            fault,
+            result,
+            diff,
+            cause: None,
+            delegated_to,
+            place,
+        };
         [Kind::WouldRun { host }, end]
     };
     let turns = ["n1", "n2"].into_iter().flat_map(|host| [task("Clean")].into_iter().chain(runs(host)));

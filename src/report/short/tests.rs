@@ -70,10 +70,59 @@ fn hosts_without_a_cluster_are_counted_by_their_tasks() {
         fault: None,
         result: Map::new(),
         diff: Vec::new(),
+        cause: None,
         delegated_to: None,
         place: place.into(),
     };
     let lines = of(vec![started(&["n1", "n2"]), ended("n1", "a"), ended("n2", "a"), ended("n2", "b"), over(0)]);
     let wanted = ["changed: something in 2 tasks on 2 hosts", "down: no member was stopped", "served: not affected"];
     assert_eq!(lines[1..4], wanted);
+}
+
+/// Fails at 1650d15: each of these clusters had no quorum while its member restarted.
+#[test]
+fn a_small_cluster_does_not_serve_whichever_guard_speaks() {
+    for reason in [
+        // As modules/described/judge.rs:77 says it, for example for Galera with two members.
+        "2 of 2 healthy; 2 have no majority without one",
+        // As modules/guard/all.rs:149 joins the reasons of a host with members of two clusters.
+        "db: a follower; 3 of 3 healthy, 2 remain, quorum is 2; etcd: a follower; 1 of 1 healthy, 0 remain, quorum is 1",
+    ] {
+        let stop = Kind::StopAsked {
+            host: "n1".into(),
+            verdict: Verdict { may: true, reason: reason.into(), left: None, quorum: None },
+        };
+        let ended = Kind::TaskEnded {
+            host: "n1".into(),
+            task: "restart".into(),
+            status: Status::Ok,
+            changed: true,
+            fault: None,
+            cause: None,
+            result: Map::new(),
+            diff: Vec::new(),
+            delegated_to: None,
+            place: String::new(),
+        };
+        let lines = of(vec![started(&["n1"]), stop, ended, over(0)]);
+        assert!(lines[3].starts_with("served: no"), "{reason}: {}", lines[3]);
+    }
+}
+
+fn served_after(reason: &str, margin: Option<Margin>) -> String {
+    let permission = Kind::GuardAsked { host: "n1".into(), verdict: Verdict::permission(reason.into(), margin) };
+    of(vec![started(&["n1"]), asked(2, 2), permission, rolled("n1", "3.6.1", 800), over(0)]).remove(3)
+}
+
+#[test]
+fn the_numbers_of_a_verdict_count_and_not_its_words() {
+    assert!(served_after("2 remain, quorum is 2", Some(Margin { left: 1, quorum: 2 })).starts_with("served: no,"));
+    assert!(served_after("drained", Some(Margin { left: 2, quorum: 2 })).starts_with("served: yes"));
+    assert!(served_after("", Some(Margin::NO_MEMBER)).starts_with("served: yes"));
+}
+
+#[test]
+fn an_older_verdict_counts_only_as_far_as_its_words_have_numbers() {
+    assert!(served_after("2 of 2 healthy; 2 have no majority without one", None).starts_with("served: no,"));
+    assert!(served_after("it goes first, since it is not serving: no leader", None).starts_with("served: not known"));
 }

@@ -48,6 +48,7 @@ fn ended(host: &str, status: Status, changed: bool, result: Value) -> Kind {
         fault: None,
         result: result.as_object().unwrap().clone(),
         diff: Vec::new(),
+        cause: None,
         delegated_to: None,
         place: String::new(),
     }
@@ -328,6 +329,7 @@ fn a_diff_is_shown_as_lines() {
         fault: None,
         result,
         diff: vec![diff],
+        cause: None,
         delegated_to: Some("n2".to_owned()),
         place: String::new(),
     };

@@ -45,7 +45,18 @@ fn end(host: &str, status: Status, fault: Option<Fault>) -> Kind {
     let Kind::TaskEnded { task, result, diff, delegated_to, place, .. } = ended(status, true, fault) else {
         unreachable!("made here")
     };
-    Kind::TaskEnded { host: host.to_owned(), task, status, changed: true, fault, result, diff, delegated_to, place }
+    Kind::TaskEnded {
+        host: host.to_owned(),
+        task,
+        status,
+        changed: true,
+        fault,
+        result,
+        diff,
+        cause: None,
+        delegated_to,
+        place,
+    }
 }
 
 fn well(host: &str) -> Kind {
@@ -126,7 +137,7 @@ fn after_a_stop_finished_hosts_are_done_and_changed_ones_begun() {
         let Kind::TaskEnded { host, task, status, fault, result, diff, delegated_to, place, .. } = well(host) else {
             unreachable!("made here")
         };
-        Kind::TaskEnded { host, task, status, changed: false, fault, result, diff, delegated_to, place }
+        Kind::TaskEnded { host, task, status, changed: false, fault, result, diff, cause: None, delegated_to, place }
     };
     let stop = [halted(Fault::Stopped), over(20, &["n2", "n3"])];
     // A turn without a transaction: a database defragmented, a shell command, nothing to do.
