@@ -6,10 +6,10 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use crate::events::Fault;
-use crate::inventory::{Node, NodeValue, Problem, Vault, VaultError, is_encrypted, looks, truth};
+use crate::inventory::{Node, Problem, Vault, VaultError, is_encrypted, looks};
 
 use super::deliver::Content;
-use super::{Failure, Row, copy, local, template};
+use super::{Failure, local};
 
 /// The number of bytes that show whether a file is encrypted.
 const MARK: u64 = 15;
@@ -24,18 +24,8 @@ pub(super) async fn content(path: &Path, vault: &Vault) -> Result<Option<Content
     decrypted.map_err(|error| failed(Fault::Failed, told(error)))
 }
 
-/// Finds a source that no password opens, if the task names it literally.
-pub(crate) fn locked_source(row: &Row, args: &Node, dir: &Path, vault: &Vault) -> Option<Problem> {
-    let is = |key: &str, default: bool| match args.get(key).map(|node| &node.value) {
-        Some(NodeValue::Bool(value)) => *value,
-        Some(NodeValue::String(text, _)) => truth(text).unwrap_or(default),
-        _ => default,
-    };
-    let folder = match row.name {
-        name if name == copy::ROW.name && is("decrypt", true) && !is("remote_src", false) => "files",
-        name if name == template::ROW.name => "templates",
-        _ => return None,
-    };
+/// Finds a source that no password opens, if the task names it literally. The source is searched for in `folder` first.
+pub(super) fn locked(args: &Node, folder: &str, dir: &Path, vault: &Vault) -> Option<Problem> {
     let path = local::written(args, "src", folder, dir, false)?.ok()?;
     if !looks::at(&path, may_be_locked) {
         return None;
@@ -85,6 +75,7 @@ mod tests {
     use super::super::tests::Bench;
     use super::*;
     use crate::inventory::{DEFAULT_ID, Source, VaultKey, VaultKeys, from_yaml};
+    use crate::modules::{copy, locked_source, template};
 
     /// Creates a bench with an encrypted file and an encrypted template, and the password or not.
     fn bench(with_password: bool) -> Bench {

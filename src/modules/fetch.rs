@@ -78,7 +78,7 @@ impl Module for Fetch {
             let remote = call.probe.sha1(&path).await?;
             let changed = local_sum(&dest).await?.as_deref() != Some(&remote);
             if changed {
-                carry(&call, (&path, size), &dest).await?;
+                carry(&call, &path, size, &dest).await?;
             }
             let sum = local_sum(&dest).await?.unwrap_or_default();
             result.insert("dest".to_owned(), Value::from(dest.display().to_string()));
@@ -146,7 +146,7 @@ async fn local_sum(path: &Path) -> Result<Option<String>, Failure> {
 }
 
 /// Downloads the file under a temporary name, and renames it only once it is complete and on disk.
-async fn carry(call: &Call<'_>, (path, size): (&RemotePath, u64), dest: &Path) -> Result<(), Failure> {
+async fn carry(call: &Call<'_>, path: &RemotePath, size: u64, dest: &Path) -> Result<(), Failure> {
     let folder = dest.parent().unwrap_or(call.playbook_dir);
     std::fs::create_dir_all(folder).map_err(|error| own_disk(folder, &error))?;
     let partial = tempfile::Builder::new().prefix(".quorate-").suffix(".partial").tempfile_in(folder);

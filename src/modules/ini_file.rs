@@ -62,12 +62,12 @@ struct IniFile;
 impl Module for IniFile {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let wish = Wish::of(&call)?;
+            let desired = DesiredOption::of(&call)?;
             let file = TextFile::read(&call).await?;
             if !file.exists() && !call.flag("create") {
                 return Err(file.missing(&call));
             }
-            let (text, msg) = wish.fulfilled(file.text.trim_start_matches('\u{feff}'));
+            let (text, msg) = desired.fulfilled(file.text.trim_start_matches('\u{feff}'));
             let mut outcome = if msg == "OK" && !file.exists() {
                 Outcome::default()
             } else {
@@ -83,7 +83,7 @@ impl Module for IniFile {
 /// The options that a section must have to be the one that is meant.
 type Needs = Vec<(String, Vec<String>)>;
 
-struct Wish<'a> {
+struct DesiredOption<'a> {
     section: Option<&'a str>,
     needs: Needs,
     option: Option<&'a str>,
@@ -108,7 +108,7 @@ fn values_of(map: &Map<String, Value>) -> Vec<String> {
     values
 }
 
-impl<'a> Wish<'a> {
+impl<'a> DesiredOption<'a> {
     fn of(call: &'a Call<'_>) -> Result<Self, Failure> {
         let wrong = |msg: &str| Failure::new(Fault::Failed, format!("ini_file: {msg}"));
         let mut needs = Vec::new();
@@ -117,7 +117,7 @@ impl<'a> Wish<'a> {
             let option = need.get("option").map(text_of).ok_or_else(|| wrong("`section_has_values` needs `option`"))?;
             needs.push((option, values_of(need)));
         }
-        let wish = Self {
+        let desired = Self {
             section: call.text("section").filter(|section| !section.is_empty()),
             needs,
             option: call.text("option"),
@@ -131,10 +131,10 @@ impl<'a> Wish<'a> {
                 wakes_comments: call.flag("modify_inactive_option"),
             },
         };
-        if !wish.is_absent && !wish.style.may_lack_value && wish.values.is_empty() {
+        if !desired.is_absent && !desired.style.may_lack_value && desired.values.is_empty() {
             return Err(wrong("`value` or `values` is needed, unless `allow_no_value` is set"));
         }
-        Ok(wish)
+        Ok(desired)
     }
 
     /// Returns the new text, and what was done.

@@ -95,9 +95,9 @@ impl Module for LineInFile {
                 return Err(file.missing(&call));
             }
             let place = Place::of(&call)?;
-            let wish = Wish { line, sought, place, backrefs, first: call.flag("firstmatch") };
+            let desired = DesiredLine { line, sought, place, backrefs, first: call.flag("firstmatch") };
             let mut all = lines(&file.text);
-            let msg = wish.fulfil(&mut all)?;
+            let msg = desired.fulfil(&mut all)?;
             // An untouched file that is missing is not made.
             if msg.is_empty() && !file.exists() {
                 return Ok(Outcome::default());
@@ -174,7 +174,7 @@ impl Place {
 }
 
 /// A line that must be in the file.
-struct Wish<'a> {
+struct DesiredLine<'a> {
     line: &'a str,
     sought: Sought,
     place: Place,
@@ -182,7 +182,7 @@ struct Wish<'a> {
     first: bool,
 }
 
-impl Wish<'_> {
+impl DesiredLine<'_> {
     /// Puts the line into the text; returns what was done.
     fn fulfil(&self, all: &mut Vec<String>) -> Result<&'static str, Failure> {
         let mut found = None;

@@ -95,10 +95,10 @@ pub mod yum_repository;
 pub(crate) use call::NOT_ASKED;
 use call::refused;
 pub use call::{Call, Failure, Fleet, Module, Outcome, Script, Stops};
-pub(crate) use encrypted::locked_source;
 #[expect(deprecated, reason = "the former name stays")]
 pub use guard::Wish;
 pub use guard::{After, AllGuards, AnyTask, Ask, Choice, Condition, Guard, Guards, OnHost, PermissionRequest, Signs};
 pub use kept::Kept;
 pub use row::{Argument, CheckMode, NamedBy, NeedsTurn, RoleFile, Row, Shape};
 pub use table::{find, vocabulary};
+pub(crate) use template::locked_source;

@@ -16,16 +16,15 @@ use serde_json::Value;
 
 use crate::ansible::{Ansible, Variables};
 use crate::events::Fault;
-use crate::inventory::{Node, Place, Problem, Source, looks};
+use crate::inventory::{Node, NodeValue, Place, Problem, Source, Vault, looks, truth};
 use crate::playbook::{Scope, Templates, Variable};
 use crate::transport::BoxFuture;
 
 use super::attributes::{Wanted, check_written};
-use super::copy::{DEST, RETRY, RETURNS, SHARED, destination};
+use super::copy::{self, DEST, RETRY, RETURNS, SHARED, destination};
 use super::deliver::{Content, Delivery, deliver_over};
-use super::local;
 use super::row::{Argument, RoleFile, Row, Shape, joined};
-use super::{Call, Failure, Module, Outcome};
+use super::{Call, Failure, Module, Outcome, encrypted, local};
 
 /// The arguments that set Jinja's delimiters, with its own ones.
 const DELIMITERS: [(&str, &str); 6] = [
@@ -114,6 +113,26 @@ pub(crate) fn malformed(row: &Row, args: &Node, dir: &Path, templates: &Template
     }
     let place = source(args, dir)?.ok()?;
     templates.check_file(&place.source.text, &place).err()
+}
+
+/// Finds a source of `template` or `copy` that no password opens, if the task names it literally.
+pub(crate) fn locked_source(row: &Row, args: &Node, dir: &Path, vault: &Vault) -> Option<Problem> {
+    let decrypts = written_flag(args, "decrypt").unwrap_or(true) && !written_flag(args, "remote_src").unwrap_or(false);
+    let folder = match row.name {
+        name if name == copy::ROW.name && decrypts => "files",
+        name if name == ROW.name => "templates",
+        _ => return None,
+    };
+    encrypted::locked(args, folder, dir, vault)
+}
+
+/// Returns a bool argument, if it is known before the run.
+fn written_flag(args: &Node, key: &str) -> Option<bool> {
+    match &args.get(key)?.value {
+        NodeValue::Bool(value) => Some(*value),
+        NodeValue::String(text, _) => truth(text),
+        _ => None,
+    }
 }
 
 /// Returns the template file that the arguments name, if it is known before the run, or what is wrong with it.

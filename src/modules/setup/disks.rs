@@ -62,46 +62,68 @@ pub(super) fn disks(host: &HostTexts) -> Facts {
 }
 
 fn device(host: &HostTexts, name: &str, links: &Links<'_>, controllers: &str) -> Map<String, Value> {
-    let text = |part: &str| host.file(&format!("{BLOCK}{name}/{part}"));
-    let sectors = text("size").unwrap_or("0");
+    let sectors = attribute(host, name, "size").unwrap_or("0");
     let mut facts = Map::new();
-    let links_of = |device: &str| -> Value {
-        links.iter().map(|(kind, names)| (*kind, json!(names.get(device).cloned().unwrap_or_default()))).collect()
-    };
     for part in ["vendor", "model", "sas_address", "sas_device_handle"] {
-        facts.insert(part.to_owned(), Value::from(text(&format!("device/{part}"))));
+        facts.insert(part.to_owned(), Value::from(attribute(host, name, &format!("device/{part}"))));
     }
+    let scheduler = attribute(host, name, "queue/scheduler").unwrap_or_default();
+    let scheduler = scheduler.split_once('[').and_then(|(_, rest)| rest.split(']').next()).unwrap_or_default();
+    let named = json!({
+        "virtual": 1,
+        "links": links_of(name, links),
+        "removable": attribute(host, name, "removable"),
+        "support_discard": attribute(host, name, "queue/discard_granularity"),
+        "partitions": partitions(host, name, links),
+        "rotational": attribute(host, name, "queue/rotational"),
+        "scheduler_mode": scheduler,
+        "sectors": sectors,
+        "sectorsize": attribute(host, name, "queue/logical_block_size").unwrap_or("512"),
+        "size": size(sectors),
+        "host": controller(host.link(&format!("{CLASS}{name}")).unwrap_or_default(), controllers),
+        "holders": holders(host, name, links),
+    });
+    facts.extend(named.as_object().cloned().unwrap_or_default());
+    put(&mut facts, "serial", serial(host, name).filter(|serial| !serial.is_empty()));
+    let ids = links.get("ids").and_then(|names| names.get(name));
+    put(&mut facts, "wwn", ids.and_then(|ids| ids.iter().find_map(|id| id.strip_prefix("wwn-"))));
+    facts
+}
+
+/// Returns the text of a file in a device's folder.
+fn attribute<'h>(host: &'h HostTexts, device: &str, file: &str) -> Option<&'h str> {
+    host.file(&format!("{BLOCK}{device}/{file}"))
+}
+
+fn partitions(host: &HostTexts, name: &str, links: &Links<'_>) -> Map<String, Value> {
     let mut partitions = Map::new();
     for (part, target) in host.links_in(CLASS) {
         // The folder of a partition is in that of its device.
         if target.rsplit('/').nth(1) != Some(name) {
             continue;
         }
-        let of = |file: &str| host.file(&format!("{CLASS}{part}/{file}"));
-        let (Some(start), Some(sectors)) = (of("start"), of("size")) else { continue };
+        let Some(start) = host.file(&format!("{CLASS}{part}/start")) else { continue };
+        let Some(sectors) = host.file(&format!("{CLASS}{part}/size")) else { continue };
         let partition = json!({
-            "start": start, "sectors": sectors, "sectorsize": 512, "size": size(sectors), "links": links_of(part),
+            "start": start, "sectors": sectors, "sectorsize": 512, "size": size(sectors), "links": links_of(part, links),
             "uuid": links.get("uuids").and_then(|names| names.get(part)?.first()), "holders": holders(host, part, links),
         });
         partitions.insert(part.to_owned(), partition);
     }
-    let scheduler = text("queue/scheduler").unwrap_or_default();
-    let scheduler = scheduler.split_once('[').and_then(|(_, rest)| rest.split(']').next()).unwrap_or_default();
-    let named = json!({
-        "virtual": 1, "links": links_of(name), "removable": text("removable"), "support_discard": text("queue/discard_granularity"),
-        "partitions": partitions, "rotational": text("queue/rotational"), "scheduler_mode": scheduler, "sectors": sectors,
-        "sectorsize": text("queue/logical_block_size").unwrap_or("512"), "size": size(sectors),
-        "host": controller(host.link(&format!("{CLASS}{name}")).unwrap_or_default(), controllers),
-        "holders": holders(host, name, links),
-    });
-    facts.extend(named.as_object().cloned().unwrap_or_default());
+    partitions
+}
+
+fn links_of(device: &str, links: &Links<'_>) -> Value {
+    links.iter().map(|(kind, names)| (*kind, json!(names.get(device).cloned().unwrap_or_default()))).collect()
+}
+
+fn serial(host: &HostTexts, name: &str) -> Option<String> {
+    if let Some(serial) = attribute(host, name, "serial").or_else(|| attribute(host, name, "device/serial")) {
+        return Some(serial.trim().to_owned());
+    }
     // The page with the serial number of a SCSI disk begins with four bytes about itself.
-    let page = || text("device/vpd_pg80").map(|page| page.chars().skip(4).collect::<String>().trim().to_owned());
-    let serial = text("serial").or_else(|| text("device/serial")).map(|serial| serial.trim().to_owned()).or_else(page);
-    put(&mut facts, "serial", serial.filter(|serial| !serial.is_empty()));
-    let ids = links.get("ids").and_then(|names| names.get(name));
-    put(&mut facts, "wwn", ids.and_then(|ids| ids.iter().find_map(|id| id.strip_prefix("wwn-"))));
-    facts
+    let page = attribute(host, name, "device/vpd_pg80")?;
+    Some(page.chars().skip(4).collect::<String>().trim().to_owned())
 }
 
 /// Returns the names of the mapped devices that use a device.

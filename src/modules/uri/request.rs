@@ -75,33 +75,35 @@ pub(super) async fn file(call: &Call<'_>, name: &str) -> Result<Vec<u8>, Failure
 /// Encodes a mapping, or a list of pairs, as a web page sends a form; if a value is a list, its name is repeated for
 /// each element.
 fn form(value: &Value) -> Result<String, String> {
-    let text = |value: &Value| match value {
-        Value::String(text) => text.clone(),
-        Value::Bool(truth) => if *truth { "True" } else { "False" }.to_owned(),
-        other => other.to_string(),
-    };
-    let mut pairs: Vec<(String, String)> = Vec::new();
-    let mut add = |name: String, value: &Value| match value {
-        Value::Array(values) => {
-            pairs.extend(values.iter().filter(|value| !value.is_null()).map(|value| (name.clone(), text(value))));
-        }
-        Value::Null => {}
-        value => pairs.push((name, text(value))),
-    };
+    let mut pairs = Vec::new();
     match value {
-        Value::Object(map) => map.iter().for_each(|(name, value)| add(name.clone(), value)),
+        Value::Object(map) => map.iter().for_each(|(name, value)| pairs.extend(form_pairs(name, value))),
         Value::Array(items) => {
             for item in items {
                 match item.as_array().map(Vec::as_slice) {
-                    Some([name, value]) => add(text(name), value),
+                    Some([name, value]) => pairs.extend(form_pairs(&form_text(name), value)),
                     _ => return Err(format!("body: expected a list of pairs, found {item}")),
                 }
             }
         }
         other => return Err(format!("body: expected a mapping or a list of pairs for a form, not {other}")),
     }
-    let pair = |(name, value): &(String, String)| format!("{}={}", escaped(name), escaped(value));
-    Ok(pairs.iter().map(pair).collect::<Vec<_>>().join("&"))
+    Ok(pairs.join("&"))
+}
+
+/// Returns `name=value` for a value or for each item of a list, except for nulls.
+fn form_pairs(name: &str, value: &Value) -> Vec<String> {
+    let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+    let given = values.iter().filter(|value| !value.is_null());
+    given.map(|value| format!("{}={}", escaped(name), escaped(&form_text(value)))).collect()
+}
+
+fn form_text(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Bool(truth) => if *truth { "True" } else { "False" }.to_owned(),
+        other => other.to_string(),
+    }
 }
 
 /// Escapes text as in a form (URL standard, application/x-www-form-urlencoded serializing).
