@@ -82,7 +82,7 @@ impl Accounts {
         let options = RunOptions { cap: Some(CAP), ..RunOptions::default() };
         let ran = probe.script_with(&format!("look up {user}"), LOOK, &args, options).await?;
         if !ran.success() || ran.cut {
-            return Err(Failure::new(Fault::Failed, format!("{}: look up {user}: {}", probe.name(), ran.words())));
+            return Err(Failure::on(Fault::Failed, probe.name(), format!("look up {user}: {}", ran.words())));
         }
         Ok(Self::read(&String::from_utf8_lossy(&ran.stdout), user))
     }

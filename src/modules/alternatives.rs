@@ -65,7 +65,7 @@ impl Module for Alternatives {
             let args = [name, path.unwrap_or_default()];
             let ran = call.probe.script(&format!("read the alternatives of {name}"), LOOK, &args, None).await?;
             if !ran.success() || ran.cut {
-                return Err(Failure::new(Fault::Failed, format!("{}: {}", call.host, ran.words())));
+                return Err(Failure::on(Fault::Failed, call.host, ran.words()));
             }
             let text = String::from_utf8_lossy(&ran.stdout);
             let (exists, shown) = text.split_once('\n').unwrap_or_default();
@@ -135,9 +135,9 @@ async fn perform(call: &Call<'_>, change: &Change, words: &[String]) -> Result<(
     if ran.success() {
         return Ok(());
     }
-    let msg = format!("{}: update-alternatives {}: {}", call.host, words.join(" "), ran.words());
+    let what = format!("update-alternatives {}: {}", words.join(" "), ran.words());
     let result = Map::from_iter([("rc".to_owned(), Value::from(ran.rc))]);
-    Err(Failure::new(Fault::Failed, msg).with(result))
+    Err(Failure::on(Fault::Failed, call.host, what).with(result))
 }
 
 /// A link that follows another one.

@@ -133,7 +133,7 @@ async fn keys(call: &Call<'_>, id: &str) -> Result<Vec<Certificate>, Failure> {
             "apt_key needs one of `data`, `file`, `url`, `keyserver` to add a key",
         ));
     };
-    certificates(&bytes).map_err(|why| Failure::new(Fault::Failed, format!("{}: {from} {why}", call.host)))
+    certificates(&bytes).map_err(|why| Failure::on(Fault::Failed, call.host, format!("{from} {why}")))
 }
 
 /// Returns the URL for a key on a keyserver (draft-shaw-openpgp-hkp-00); `keyserver` may be only a name.

@@ -80,12 +80,17 @@ async fn run(call: &Call<'_>) -> Result<Outcome, Failure> {
     let text = String::from_utf8_lossy(&ran.stdout).into_owned();
     let mut lines = text.lines().map(|line| line.split('\t').collect::<Vec<_>>());
     let Some([_, folder, own]) = lines.next().as_deref().and_then(|line| <[&str; 3]>::try_from(line).ok()) else {
-        return Err(wrong(format!("{}: apt's settings could not be read: {}", call.host, ran.words())));
+        return Err(Failure::on(
+            Fault::Failed,
+            call.host,
+            format!("apt's settings could not be read: {}", ran.words()),
+        ));
     };
     let mut before = Vec::new();
     for line in lines {
         let [path, target, data] = line.as_slice() else { continue };
-        let bytes = STANDARD.decode(data).map_err(|error| wrong(format!("{}: {path}: {error}", call.host)))?;
+        let bytes =
+            STANDARD.decode(data).map_err(|error| Failure::on(Fault::Failed, call.host, format!("{path}: {error}")))?;
         let target = (!target.is_empty()).then(|| (*target).to_owned());
         before.push(File { path: (*path).to_owned(), target, text: text_of(call, path, bytes)? });
     }

@@ -104,7 +104,7 @@ impl Module for AuthorizedKey {
 }
 
 fn failed(call: &Call<'_>, what: impl std::fmt::Display) -> Failure {
-    Failure::new(Fault::Failed, format!("{}: {what}", call.host))
+    Failure::on(Fault::Failed, call.host, what.to_string())
 }
 
 /// The keys of the task, with its options and comment.

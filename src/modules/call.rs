@@ -6,7 +6,7 @@ use secrecy::SecretString;
 use serde_json::{Map, Value};
 
 use crate::events::{Cause, Diff, Fault, Kind};
-use crate::transport::BoxFuture;
+use crate::transport::{BoxFuture, ConnectError};
 
 /// A module: the code behind the name in a task.
 pub trait Module: Send + Sync {
@@ -285,7 +285,25 @@ impl From<crate::remote::RemoteError> for Failure {
             _ => Fault::Failed,
         };
         let lost = matches!(&error, RemoteError::Exec(ExecError::Lost { .. }));
-        Self { lost, ..Self::new(fault, error.to_string()) }
+        let (host, what) = error.host_and_what();
+        let cause = Cause { host: host.map(str::to_owned), ..Cause::new(what) };
+        Self { lost, ..Self::of(fault, cause) }
+    }
+}
+
+impl From<&ConnectError> for Failure {
+    /// Only a host that does not answer counts as a lost connection; a refused login or host key is not retried.
+    fn from(error: &ConnectError) -> Self {
+        let fault = match error {
+            ConnectError::Unreachable { .. } | ConnectError::NameUnknown { .. } | ConnectError::LoginRefused { .. } => {
+                Fault::Unreachable
+            }
+            ConnectError::HostKey { .. } => Fault::HostKey,
+            ConnectError::Config { .. } => Fault::Input,
+        };
+        let lost = matches!(error, ConnectError::Unreachable { .. });
+        let (host, what) = error.host_and_what();
+        Self { lost, ..Self::on(fault, host, what) }
     }
 }
 
@@ -294,6 +312,17 @@ mod tests {
     use super::*;
     use crate::remote::RemoteError;
     use crate::transport::ExecError;
+
+    #[test]
+    fn the_host_of_an_error_is_a_field_of_its_failure() {
+        let error = ConnectError::Unreachable { host: "h1".into(), via: Some("b1".into()), detail: "no route".into() };
+        let failure = Failure::from(&error);
+        assert_eq!(*failure.cause, Cause::on("h1", "unreachable through b1: no route"));
+        assert_eq!((failure.msg, failure.lost), (error.to_string(), true));
+        let error = RemoteError::Failed { host: "h1".into(), act: "write /x".into(), detail: "disk full".into() };
+        assert_eq!(error.to_string(), "h1: write /x: disk full");
+        assert_eq!(*Failure::from(error).cause, Cause::on("h1", "write /x: disk full"));
+    }
 
     #[test]
     fn a_refused_password_is_not_a_lost_connection() {

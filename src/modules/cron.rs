@@ -198,7 +198,7 @@ async fn read(call: &Call<'_>, file: Option<&RemotePath>) -> Result<Option<Strin
     match ran.rc {
         0 if !ran.cut => text_of(call, file.map_or("the crontab", RemotePath::as_str), ran.stdout).map(Some),
         3 if file.is_some() => Ok(None),
-        _ => Err(Failure::new(Fault::Failed, format!("{}: read the crontab: {}", call.host, ran.words()))),
+        _ => Err(Failure::on(Fault::Failed, call.host, format!("read the crontab: {}", ran.words()))),
     }
 }
 
@@ -220,7 +220,7 @@ async fn write(
     }
     let mut result = Map::new();
     result.insert("rc".to_owned(), Value::from(ran.rc));
-    Err(Failure::new(Fault::Failed, format!("{}: install the crontab: {}", call.host, ran.words())).with(result))
+    Err(Failure::on(Fault::Failed, call.host, format!("install the crontab: {}", ran.words())).with(result))
 }
 
 /// Keeps the old crontab, and returns where.

@@ -187,7 +187,7 @@ fn done(call: &Call<'_>, what: &str, ran: &Ran) -> Result<(), Failure> {
     if ran.success() {
         return Ok(());
     }
-    Err(Failure::new(Fault::Failed, format!("{}: {what}: {}", call.host, ran.words())))
+    Err(Failure::on(Fault::Failed, call.host, format!("{what}: {}", ran.words())))
 }
 
 #[cfg(test)]

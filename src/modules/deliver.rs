@@ -180,7 +180,7 @@ impl Content {
                 let act = format!("copy {source} to {dest}");
                 let ran = change.script(&act, COPY, &[source.as_str(), dest.as_str(), &name], None).await?;
                 if !ran.success() {
-                    return Err(Failure::new(Fault::Failed, format!("{}: {act}: {}", change.name(), ran.words())));
+                    return Err(Failure::on(Fault::Failed, change.name(), format!("{act}: {}", ran.words())));
                 }
                 if *attributes != Attributes::default() {
                     change.set_attributes(dest, attributes, false).await?;
@@ -344,8 +344,8 @@ async fn validate(call: &Call<'_>, change: &Change, command: &str, content: &Con
             let text = |bytes: &[u8]| Value::from(String::from_utf8_lossy(bytes).into_owned());
             result.insert("stdout".to_owned(), text(&ran.stdout));
             result.insert("stderr".to_owned(), text(&ran.stderr));
-            let msg = format!("{}: failed to validate: {}\nnothing was changed", call.host, ran.words());
-            Err(Failure::new(Fault::Failed, msg).with(result))
+            let what = format!("failed to validate: {}\nnothing was changed", ran.words());
+            Err(Failure::on(Fault::Failed, call.host, what).with(result))
         }
         None => Ok(cleaned.map(drop)?),
     }
@@ -368,5 +368,5 @@ fn cap() -> usize {
 pub(super) fn failed(call: &Call<'_>, path: &RemotePath, what: &str) -> Failure {
     let mut result = Map::new();
     result.insert("path".to_owned(), Value::from(path.as_str()));
-    Failure::new(Fault::Failed, format!("{}: {path}: {what}", call.host)).with(result)
+    Failure::on(Fault::Failed, call.host, format!("{path}: {what}")).with(result)
 }

@@ -116,7 +116,7 @@ async fn run(call: &Call<'_>) -> Result<Outcome, Failure> {
     };
     let found = call.probe.script("find dnf", FIND, candidates, None).await?;
     if !found.success() {
-        return Err(wrong(format!("{}: {} is not installed", call.host, candidates.join(" or "))));
+        return Err(Failure::on(Fault::Failed, call.host, format!("{} is not installed", candidates.join(" or "))));
     }
     let program = options::program(call, text(&found.stdout).trim())?;
     if let Some(what) = call.text("list") {
@@ -296,7 +296,7 @@ fn failure(call: &Call<'_>, ran: &Ran, results: Vec<String>) -> Failure {
     let mut result: Map<String, Value> = output(ran);
     result.insert("rc".to_owned(), Value::from(ran.rc));
     result.insert("results".to_owned(), Value::from(results));
-    wrong(format!("{}: dnf failed: {}", call.host, ran.words())).with(result)
+    Failure::on(Fault::Failed, call.host, format!("dnf failed: {}", ran.words())).with(result)
 }
 
 /// Returns packages as the task asks for them.

@@ -156,6 +156,6 @@ pub(super) fn ended(line: &str) -> String {
 
 /// Returns the text of a file that is to be edited. Bytes that are not UTF-8 would be lost when it is written again.
 pub(super) fn text_of(call: &Call<'_>, file: &str, bytes: Vec<u8>) -> Result<String, Failure> {
-    let wrong = |_| Failure::new(Fault::Failed, format!("{}: {file}: is not UTF-8 text", call.host));
+    let wrong = |_| Failure::on(Fault::Failed, call.host, format!("{file}: is not UTF-8 text"));
     String::from_utf8(bytes).map_err(wrong)
 }

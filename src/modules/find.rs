@@ -86,8 +86,8 @@ impl Module for Find {
             for path in call.args.get("paths").and_then(Value::as_array).into_iter().flatten() {
                 let text = path.as_str().unwrap_or_default();
                 let Some(folder) = RemotePath::from_absolute(text) else {
-                    let what = format!("{}: find: `{text}` is not an absolute path without `..`", call.host);
-                    return Err(Failure::new(Fault::Failed, what));
+                    let what = format!("find: `{text}` is not an absolute path without `..`");
+                    return Err(Failure::on(Fault::Failed, call.host, what));
                 };
                 match walk::list(&call, &folder, &mut skipped).await? {
                     Some(listed) => searched.push(listed),
@@ -162,7 +162,7 @@ async fn ask<'f>(
     };
     let ran = call.probe.script_with(name, text, args, options).await?;
     if !ran.success() {
-        return Err(Failure::new(Fault::Failed, format!("{}: find: {name}: {}", call.host, ran.words())));
+        return Err(Failure::on(Fault::Failed, call.host, format!("find: {name}: {}", ran.words())));
     }
     Ok(String::from_utf8_lossy(&ran.stdout).split('\0').map(ToOwned::to_owned).collect())
 }

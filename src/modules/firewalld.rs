@@ -100,7 +100,7 @@ struct Firewalld;
 impl Module for Firewalld {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let wrong = |why: &str| Failure::new(Fault::Failed, format!("{}: firewalld: {why}", call.host));
+            let wrong = |why: &str| Failure::on(Fault::Failed, call.host, format!("firewalld: {why}"));
             let state = call.text("state").unwrap_or_default();
             let ran = call.probe.script("look at firewalld", LOOK, &[], None).await?;
             let text = String::from_utf8_lossy(&ran.stdout).into_owned();
@@ -206,7 +206,7 @@ impl Tool<'_> {
     }
 
     fn failed(&self, words: &[&str], why: &str) -> Failure {
-        Failure::new(Fault::Failed, format!("{}: {}: {why}", self.call.host, words.join(" ")))
+        Failure::on(Fault::Failed, self.call.host, format!("{}: {why}", words.join(" ")))
     }
 }
 

@@ -77,7 +77,7 @@ impl Module for Foreign {
 
 /// Returns what Ansible's result means.
 fn outcome(call: &Call<'_>, answer: Result<Answer, Trouble>) -> Result<Outcome, Failure> {
-    let failed = |text: String| Failure::new(Fault::Failed, format!("{}: {text}", call.host));
+    let failed = |text: String| Failure::on(Fault::Failed, call.host, text);
     let Answer { value, warnings, secrets } = match answer {
         Ok(answer) => answer,
         Err(Trouble::Unreachable(why)) => return Err(Failure::new(Fault::Unreachable, why)),

@@ -123,82 +123,132 @@ struct Got {
     msg: String,
 }
 
+impl Got {
+    /// Returns the digest of the download, in hex.
+    async fn digest(&self, call: &Call<'_>, algorithm: &str) -> Result<String, Failure> {
+        match (&self.content, &self.local) {
+            (Content::Remote(path, _), _) => checksum::of_remote(call, algorithm, path).await,
+            (_, Some(file)) => checksum::of_local(algorithm, file.path()).await,
+            (_, None) => Ok(String::new()),
+        }
+    }
+}
+
+/// What is at `dest` before the download.
+enum Existing {
+    Nothing,
+    Folder,
+    /// A file with the wanted checksum.
+    Matching(Box<Stat>),
+    /// A file that is replaced whatever its age.
+    Outdated,
+    /// A file that stays unless the server has a newer one than this time.
+    ModifiedAt(i64),
+}
+
+/// Brings the file to the host unless it is there already. `known` collects the return values that a failure has too.
 async fn download(
     call: &Call<'_>,
     url: &str,
-    mut dest: RemotePath,
+    dest: RemotePath,
     known: &mut Map<String, Value>,
 ) -> Result<Outcome, Failure> {
+    check_tmp_dest(call).await?;
+    let wanted = Wanted::of(call)?;
+    let sum = expected(call, url).await?;
+    let existing = find_existing(call, &dest, sum.as_ref()).await?;
+    if let Existing::Matching(stat) = &existing {
+        return kept(call, &dest, stat, &wanted, known.clone()).await;
+    }
+    let Some(got) = fetch(call, url, &existing, known).await? else {
+        // Not modified, or a check run, which only asks for the headers.
+        let changed = known.remove("changed").is_some();
+        return Ok(Outcome { changed, result: known.clone(), ..Outcome::default() });
+    };
+    let dest = match existing {
+        Existing::Folder => in_folder(call, &dest, &got.name)?,
+        _ => dest,
+    };
+    if let Some(sum) = sum.filter(|_| call.change.is_some()) {
+        verify(call, url, &got, &sum, &dest).await?;
+    }
+    install(call, url, got, dest, &wanted).await
+}
+
+async fn check_tmp_dest(call: &Call<'_>) -> Result<(), Failure> {
     if let Some(folder) = remote_path(call, "tmp_dest")?
         && call.probe.stat(&folder, true).await?.is_none_or(|stat| stat.kind != "directory")
     {
         return Err(failed(call, &folder, "tmp_dest is not an existing folder"));
     }
-    let wanted = Wanted::of(call)?;
-    let sum = expected(call, url).await?;
-    let there = call.probe.stat(&dest, true).await?;
-    let folder = there.as_ref().is_some_and(|stat| stat.kind == "directory");
-    let mut force = call.flag("force");
-    if let (Some(stat), Some(sum), false, false) = (&there, &sum, folder, force) {
-        if checksum::of_remote(call, sum.algorithm, &dest).await? == sum.digest {
-            return kept(call, &dest, stat, &wanted, known.clone()).await;
+    Ok(())
+}
+
+/// Finds out what is at `dest`. Fails if its parent folder is missing.
+async fn find_existing(call: &Call<'_>, dest: &RemotePath, sum: Option<&Checksum>) -> Result<Existing, Failure> {
+    let Some(stat) = call.probe.stat(dest, true).await? else {
+        if call.probe.stat(&dest.parent(), true).await?.is_none() {
+            return Err(failed(call, dest, &format!("Destination {} does not exist", dest.parent())));
         }
-        force = true;
-    }
-    if there.is_none() && call.probe.stat(&dest.parent(), true).await?.is_none() {
-        return Err(failed(call, &dest, &format!("Destination {} does not exist", dest.parent())));
-    }
-    let got = if url.starts_with("file:/") {
-        local_to_host(call, url).await?
-    } else {
-        let since = there.as_ref().filter(|_| !folder && !force).map(|stat| stat.mtime);
-        match fetch(call, url, since, force, known).await? {
-            Some(got) => got,
-            // Not modified, or a check run, which only asks for the headers.
-            None => {
-                return Ok(Outcome {
-                    changed: known.remove("changed").is_some(),
-                    result: known.clone(),
-                    ..Outcome::default()
-                });
-            }
-        }
+        return Ok(Existing::Nothing);
     };
-    if folder {
-        let named = dest.child(&got.name);
-        dest = named
-            .ok_or_else(|| failed(call, &dest, &format!("`{}` is not a valid name for a file in it", got.name)))?;
+    if stat.kind == "directory" {
+        return Ok(Existing::Folder);
     }
-    let digest = |algorithm| {
-        let (content, local) = (&got.content, &got.local);
-        async move {
-            match (content, local) {
-                (Content::Remote(path, _), _) => checksum::of_remote(call, algorithm, path).await,
-                (_, Some(file)) => checksum::of_local(algorithm, file.path()).await,
-                (_, None) => Ok(String::new()),
-            }
-        }
+    if call.flag("force") {
+        return Ok(Existing::Outdated);
+    }
+    let Some(sum) = sum else { return Ok(Existing::ModifiedAt(stat.mtime)) };
+    let matches = checksum::of_remote(call, sum.algorithm, dest).await? == sum.digest;
+    Ok(if matches { Existing::Matching(Box::new(stat)) } else { Existing::Outdated })
+}
+
+/// Gets the file from the host itself or from a server. Returns nothing if there is nothing to write.
+async fn fetch(
+    call: &Call<'_>,
+    url: &str,
+    existing: &Existing,
+    known: &mut Map<String, Value>,
+) -> Result<Option<Got>, Failure> {
+    if url.starts_with("file:/") {
+        return local_to_host(call, url).await.map(Some);
+    }
+    let since = match existing {
+        Existing::ModifiedAt(time) => Some(*time),
+        _ => None,
     };
-    if let Some(sum) = sum.filter(|_| call.change.is_some()) {
-        let found = digest(sum.algorithm).await?;
-        if found != sum.digest {
-            let what = format!("The checksum of {} did not match {}; it was {found}.", masked(url), sum.digest);
-            return Err(failed(call, &dest, &what));
-        }
+    let force = call.flag("force") || matches!(existing, Existing::Outdated);
+    from_server(call, url, since, force, known).await
+}
+
+fn in_folder(call: &Call<'_>, folder: &RemotePath, name: &str) -> Result<RemotePath, Failure> {
+    folder.child(name).ok_or_else(|| failed(call, folder, &format!("`{name}` is not a valid name for a file in it")))
+}
+
+/// Checks that the download has the wanted checksum.
+async fn verify(call: &Call<'_>, url: &str, got: &Got, sum: &Checksum, dest: &RemotePath) -> Result<(), Failure> {
+    let found = got.digest(call, sum.algorithm).await?;
+    if found != sum.digest {
+        let what = format!("The checksum of {} did not match {}; it was {found}.", masked(url), sum.digest);
+        return Err(failed(call, dest, &what));
     }
-    let md5 = if call.change.is_some() { Value::from(digest("md5").await?) } else { Value::Null };
+    Ok(())
+}
+
+/// Puts the download in its place on the host, and describes the result.
+async fn install(call: &Call<'_>, url: &str, got: Got, dest: RemotePath, wanted: &Wanted) -> Result<Outcome, Failure> {
+    let md5 = if call.change.is_some() { Value::from(got.digest(call, "md5").await?) } else { Value::Null };
     let old = call.probe.stat(&dest, true).await?.filter(|stat| stat.kind == "file");
     let before = if old.is_some() { Value::from(call.probe.sha1(&dest).await?) } else { Value::Null };
     let there = call.probe.stat(&dest, false).await?;
     let mut diff = Vec::new();
-    let order = Delivery { dest, content: got.content, wanted: &wanted, replace: true, shown_source: None };
+    let order = Delivery { dest, content: got.content, wanted, replace: true, shown_source: None };
     let mut done = deliver(call, order, &mut diff).await?;
-    let mut put = |name: &str, value: Value| done.result.insert(name.to_owned(), value);
-    let sum = put("checksum", Value::Null).unwrap_or_default();
-    put("checksum_src", sum);
-    put("checksum_dest", before);
-    put("msg", Value::from(got.msg));
-    put("url", Value::from(masked(url)));
+    let sum = done.result.insert("checksum".to_owned(), Value::Null).unwrap_or_default();
+    done.result.insert("checksum_src".to_owned(), sum);
+    done.result.insert("checksum_dest".to_owned(), before);
+    done.result.insert("msg".to_owned(), Value::from(got.msg));
+    done.result.insert("url".to_owned(), Value::from(masked(url)));
     done.result.remove("checksum");
     if call.change.is_some() {
         done.result.insert("md5sum".to_owned(), md5);
@@ -270,7 +320,7 @@ async fn local_to_host(call: &Call<'_>, url: &str) -> Result<Got, Failure> {
 }
 
 /// Downloads to this machine. Returns nothing if there is nothing to write: the file was not modified, or this is a check run; `known` says more.
-async fn fetch(
+async fn from_server(
     call: &Call<'_>,
     url: &str,
     since: Option<i64>,
@@ -290,7 +340,7 @@ async fn fetch(
             return Ok(None);
         }
         known.insert("response".to_owned(), Value::from(msg.as_str()));
-        return Err(Failure::new(Fault::Failed, format!("{}: Request failed with msg {msg}", call.host)));
+        return Err(Failure::on(Fault::Failed, call.host, format!("Request failed with msg {msg}")));
     }
     if call.change.is_none() {
         known.remove("status_code");

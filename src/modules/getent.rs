@@ -65,7 +65,7 @@ struct Getent;
 impl Module for Getent {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let failed = |what: &str| Failure::new(Fault::Failed, format!("{}: getent: {what}", call.host));
+            let failed = |what: &str| Failure::on(Fault::Failed, call.host, format!("getent: {what}"));
             let (database, key) = (call.text("database").unwrap_or_default(), call.text("key"));
             let split = call.text("split").or(WITH_COLONS.contains(&database).then_some(":"));
             if split == Some("") {

@@ -106,7 +106,7 @@ impl Module for Git {
             }
             if !ran.success() {
                 result.retain(|_, value| !value.is_null());
-                return Err(Failure::new(Fault::Failed, format!("{}: git: {}", call.host, ran.words())).with(result));
+                return Err(Failure::on(Fault::Failed, call.host, format!("git: {}", ran.words())).with(result));
             }
             let commit =
                 |name: &str| result.get(name).and_then(Value::as_str).map_or(String::new(), |id| format!("{id}\n"));
@@ -124,7 +124,7 @@ fn preflight(args: &Node, _: &std::path::Path) -> Vec<Problem> {
 
 /// Returns the arguments for the scripts: names and values, one after the other.
 fn arguments(call: &Call<'_>) -> Result<Vec<String>, Failure> {
-    let wrong = |what: &str| Failure::new(Fault::Failed, format!("{}: git: {what}", call.host));
+    let wrong = |what: &str| Failure::on(Fault::Failed, call.host, format!("git: {what}"));
     if call.text("dest").is_none() && call.flag("clone") {
         return Err(wrong("the destination directory must be specified unless clone=no"));
     }

@@ -66,8 +66,8 @@ impl Module for Group {
                 let ran = change.run(argv, RunOptions::default()).await?;
                 if !ran.success() {
                     result.remove("state");
-                    let msg = format!("{}: {name}: {}", call.host, ran.words());
-                    return Err(Failure::new(Fault::Failed, msg).with(result));
+                    let what = format!("{name}: {}", ran.words());
+                    return Err(Failure::on(Fault::Failed, call.host, what).with(result));
                 }
                 printed(&ran, &mut result);
                 now = look(&call, name).await?;
@@ -94,7 +94,7 @@ async fn look(call: &Call<'_>, name: &str) -> Result<Option<Found>, Failure> {
     let ran = call.probe.run(&["getent", "group", name]).await?;
     // 2: there is no such group.
     if !ran.success() && ran.rc != 2 {
-        return Err(Failure::new(Fault::Failed, format!("{}: look up {name}: {}", call.host, ran.words())));
+        return Err(Failure::on(Fault::Failed, call.host, format!("look up {name}: {}", ran.words())));
     }
     let text = String::from_utf8_lossy(&ran.stdout);
     Ok(text.lines().filter_map(Found::read).find(|group| group.name == name))

@@ -33,9 +33,8 @@ done
 /// Expands the host's variables in the words, as Ansible's `command` does; variables that the host does not have stay
 /// as written.
 pub(super) async fn expanded(probe: &Probe, words: Vec<String>) -> Result<Vec<String>, Failure> {
-    let name = |found: &Captures<'_>| (1..=3).find_map(|group| found.get(group)).map(|name| name.as_str().to_owned());
     let mut names: Vec<String> =
-        words.iter().flat_map(|word| VARIABLE.captures_iter(word)).filter_map(|found| name(&found)).collect();
+        words.iter().flat_map(|word| VARIABLE.captures_iter(word)).filter_map(|found| variable_name(&found)).collect();
     names.sort_unstable();
     names.dedup();
     if names.is_empty() {
@@ -46,14 +45,20 @@ pub(super) async fn expanded(probe: &Probe, words: Vec<String>) -> Result<Vec<St
     let text = String::from_utf8_lossy(&ran.stdout).into_owned();
     let values: HashMap<&String, &str> =
         names.iter().zip(text.split('\0')).filter_map(|(name, value)| Some((name, value.strip_prefix('=')?))).collect();
-    let put_in = |word: &String| {
-        let value = |found: &Captures<'_>| match name(found).and_then(|name| values.get(&name).copied()) {
-            Some(value) => value.to_owned(),
-            None => found.get(0).map_or("", |whole| whole.as_str()).to_owned(),
-        };
-        VARIABLE.replace_all(word, value).into_owned()
-    };
-    Ok(words.iter().map(put_in).collect())
+    Ok(words.iter().map(|word| with_values(word, &values)).collect())
+}
+
+fn variable_name(found: &Captures<'_>) -> Option<String> {
+    (1..=3).find_map(|group| found.get(group)).map(|name| name.as_str().to_owned())
+}
+
+/// Replaces the variables in a word that have a value.
+fn with_values(word: &str, values: &HashMap<&String, &str>) -> String {
+    let replaced = VARIABLE.replace_all(word, |found: &Captures<'_>| {
+        let value = variable_name(found).and_then(|name| values.get(&name).copied());
+        value.unwrap_or_else(|| found.get(0).map_or("", |whole| whole.as_str())).to_owned()
+    });
+    replaced.into_owned()
 }
 
 /// Arguments that name a file of this machine, whatever the others say.
@@ -67,19 +72,14 @@ pub(crate) async fn settle(row: &Row, args: &mut Map<String, Value>, probe: &Pro
     if row.place != RunsOn::Host || row.works_on_a_quorum_system() {
         return Ok(());
     }
-    let flag = |name: &str| args.get(name).and_then(Value::as_bool);
-    let is_remote = flag("remote_src") == Some(true) || flag("copy") == Some(false);
-    let is_on_host = |argument: &Argument| {
-        let is_path = argument.shape == Shape::Path || matches!(argument.name, "src" | "paths");
-        let is_here = HERE.contains(&argument.name) || row.name == "fetch" && argument.name == "dest";
-        is_path && !is_here && (is_remote || !row.role_files.iter().any(|file| file.argument == argument.name))
-    };
-    let on_host = args.iter_mut().filter(|(name, _)| row.argument(name).is_some_and(is_on_host));
+    let is_remote = args.get("remote_src") == Some(&Value::Bool(true)) || args.get("copy") == Some(&Value::Bool(false));
+    let on_host = args
+        .iter_mut()
+        .filter(|(name, _)| row.argument(name).is_some_and(|argument| is_on_host(row, argument, is_remote)));
     let texts = on_host.flat_map(|(_, value)| match value {
         Value::Array(items) => items.iter_mut().collect(),
         one => vec![one],
     });
-    let is_plain = |text: &str| !text.starts_with('~') && !text.contains('$') && parted(text).is_none();
     let mut odd: Vec<&mut Value> = texts.filter(|value| value.as_str().is_some_and(|text| !is_plain(text))).collect();
     if odd.is_empty() {
         return Ok(());
@@ -88,6 +88,18 @@ pub(crate) async fn settle(row: &Row, args: &mut Map<String, Value>, probe: &Pro
     let words = without_dots(probe, expanded(probe, words).await?).await?;
     odd.iter_mut().zip(words).for_each(|(value, word)| **value = Value::from(word));
     Ok(())
+}
+
+/// Whether an argument is a path on the host. `is_remote` says that the task's source is there too.
+fn is_on_host(row: &Row, argument: &Argument, is_remote: bool) -> bool {
+    let is_path = argument.shape == Shape::Path || matches!(argument.name, "src" | "paths");
+    let is_here = HERE.contains(&argument.name) || row.name == "fetch" && argument.name == "dest";
+    is_path && !is_here && (is_remote || !row.role_files.iter().any(|file| file.argument == argument.name))
+}
+
+/// Whether a path has nothing that the host must resolve.
+fn is_plain(text: &str) -> bool {
+    !text.starts_with('~') && !text.contains('$') && parted(text).is_none()
 }
 
 /// Splits an absolute path behind its last `..`.
@@ -105,7 +117,7 @@ async fn without_dots(probe: &Probe, paths: Vec<String>) -> Result<Vec<String>, 
     }
     let ran = probe.script("follow a path", r#"exec realpath -mz -- "$@""#, &starts, None).await?;
     if !ran.success() {
-        return Err(Failure::new(Fault::Failed, format!("{}: {}", probe.name(), ran.words())));
+        return Err(Failure::on(Fault::Failed, probe.name(), ran.words()));
     }
     let text = String::from_utf8_lossy(&ran.stdout).into_owned();
     let mut found = text.split('\0');

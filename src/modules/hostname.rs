@@ -85,7 +85,7 @@ impl Module for Hostname {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
             let name = call.text("name").unwrap_or_default();
-            let failed = |what: &str| Failure::new(Fault::Failed, format!("{}: {what}", call.host));
+            let failed = |what: &str| Failure::on(Fault::Failed, call.host, what);
             // The longest name that Linux takes (HOST_NAME_MAX).
             if name.is_empty()
                 || name.len() > 64

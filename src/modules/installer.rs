@@ -89,7 +89,7 @@ pub(super) fn output(ran: &Ran) -> Map<String, Value> {
 pub(super) fn failed(call: &Call<'_>, what: &str, ran: &Ran) -> Failure {
     let mut result = output(ran);
     result.insert("rc".to_owned(), Value::from(ran.rc));
-    Failure::new(Fault::Failed, format!("{}: {what} failed: {}", call.host, ran.words())).with(result)
+    Failure::on(Fault::Failed, call.host, format!("{what} failed: {}", ran.words())).with(result)
 }
 
 /// Returns a diff that shows a summary of what was or would be done.

@@ -171,6 +171,6 @@ impl Tool<'_> {
     }
 
     fn failed(&self, order: &str, why: &str) -> Failure {
-        Failure::new(Fault::Failed, format!("{}: {} {order}: {why}", self.call.host, self.name))
+        Failure::on(Fault::Failed, self.call.host, format!("{} {order}: {why}", self.name))
     }
 }

@@ -45,48 +45,63 @@ struct LocaleGen;
 impl Module for LocaleGen {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let wrong = |why: &str| Failure::new(Fault::Failed, format!("{}: locale_gen: {why}", call.host));
             let names = call.args.get("name").and_then(Value::as_array).into_iter().flatten();
             let names: Vec<&str> = names.filter_map(Value::as_str).filter(|name| !name.is_empty()).collect();
             let options = RunOptions { cap: Some(1 << 20), ..RunOptions::default() };
             let ran = call.probe.script_with("read the locales", LOOK, &[WANTED], options).await?;
             if !ran.success() || ran.cut {
-                return Err(wrong(&ran.words()));
+                return Err(wrong(&call, &ran.words()));
             }
             let text = text_of(&call, WANTED, ran.stdout.clone())?;
             let mut parts = text.split('\0');
-            let mut next = || parts.next().unwrap_or_default();
-            let (there, known, file) = (next(), next(), next());
-            let is_there = |name: &str| there.lines().any(|line| plain(line) == plain(name));
-            let charset = |name: &str| known.lines().find_map(|line| entry(line, name));
+            let there = parts.next().unwrap_or_default();
+            let known = parts.next().unwrap_or_default();
+            let file = parts.next().unwrap_or_default();
             let result = Map::from_iter([
                 ("name".to_owned(), Value::from(names.clone())),
                 ("mechanism".to_owned(), Value::from("glibc")),
             ]);
-            let missing: Vec<&str> =
-                names.iter().copied().filter(|name| charset(name).is_none() && !is_there(name)).collect();
+            let missing: Vec<&str> = names
+                .iter()
+                .copied()
+                .filter(|name| charset_of(known, name).is_none() && !is_listed(there, name))
+                .collect();
             if !missing.is_empty() {
                 let what = "The following locales you have entered are not available on your system";
-                return Err(wrong(&format!("{what}: {}", missing.join(", "))).with(result));
+                return Err(wrong(&call, &format!("{what}: {}", missing.join(", "))).with(result));
             }
             let present = call.text("state") != Some("absent");
-            let changed = names.iter().any(|name| is_there(name) != present);
+            let changed = names.iter().any(|name| is_listed(there, name) != present);
             if let Some(change) = call.change.as_ref().filter(|_| changed) {
                 let mut all = lines(file);
                 for name in &names {
-                    set(&mut all, name, present, charset(name));
+                    set(&mut all, name, present, charset_of(known, name));
                 }
-                let path = RemotePath::from_absolute(WANTED).ok_or_else(|| wrong(WANTED))?;
+                let path = RemotePath::from_absolute(WANTED).ok_or_else(|| wrong(&call, WANTED))?;
                 change.write(&path, all.concat().as_bytes(), &Attributes::default()).await?;
                 let options = RunOptions { deadline: Some(LONGEST), ..RunOptions::default() };
                 let ran = change.run(&["locale-gen"], options).await?;
                 if !ran.success() {
-                    return Err(wrong(&format!("locale-gen failed: {}", ran.words())));
+                    return Err(wrong(&call, &format!("locale-gen failed: {}", ran.words())));
                 }
             }
             Ok(Outcome { changed, result, ..Outcome::default() })
         })
     }
+}
+
+/// Whether a list of locales has this one, in any spelling.
+fn is_listed(list: &str, name: &str) -> bool {
+    list.lines().any(|line| plain(line) == plain(name))
+}
+
+/// Returns the character set of a locale, if the host knows the locale.
+fn charset_of<'k>(known: &'k str, name: &str) -> Option<&'k str> {
+    known.lines().find_map(|line| entry(line, name))
+}
+
+fn wrong(call: &Call<'_>, why: &str) -> Failure {
+    Failure::on(Fault::Failed, call.host, format!("locale_gen: {why}"))
 }
 
 /// Returns a locale's name without what differs between its spellings: `de_CH.UTF-8` is listed as `de_CH.utf8`.

@@ -118,7 +118,7 @@ async fn load(call: &Call<'_>, name: &str, params: &[String], wanted: bool) -> R
     let mut values = result(call);
     values.extend(super::installer::output(&ran));
     values.insert("rc".to_owned(), Value::from(ran.rc));
-    Err(Failure::new(Fault::Failed, format!("{}: {}: {}", call.host, argv.join(" "), ran.words())).with(values))
+    Err(Failure::on(Fault::Failed, call.host, format!("{}: {}", argv.join(" "), ran.words())).with(values))
 }
 
 /// What is on the host.
@@ -131,7 +131,7 @@ struct There {
 async fn look(call: &Call<'_>, name: &str) -> Result<There, Failure> {
     let ran = call.probe.script(&format!("look for {name}"), LOOK, &[name], None).await?;
     if !ran.success() || ran.cut {
-        return Err(Failure::new(Fault::Failed, format!("{}: look for {name}: {}", call.host, ran.words())));
+        return Err(Failure::on(Fault::Failed, call.host, format!("look for {name}: {}", ran.words())));
     }
     let text = text_of(call, "a file in /etc/modules-load.d or /etc/modprobe.d", ran.stdout)?;
     let mut parts = text.split('\0');

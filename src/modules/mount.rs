@@ -222,8 +222,8 @@ impl<'c> Order<'c> {
         let now = self.look(call).await?;
         let is_same = now.mounted.is(&now.path, src);
         if ephemeral && now.is_mount_point() && !is_same {
-            let msg = format!("{}: something else than {src} is mounted at {}; unmount it first", call.host, self.name);
-            return Err(Failure::new(Fault::Failed, msg));
+            let what = format!("something else than {src} is mounted at {}; unmount it first", self.name);
+            return Err(Failure::on(Fault::Failed, call.host, what));
         }
         let before = if ephemeral { None } else { Some(TextFile::at(call, self.fstab.clone()).await?.text) };
         let mut outcome = if ephemeral { Outcome::default() } else { self.enter(call).await? };
@@ -316,7 +316,7 @@ impl<'c> Order<'c> {
             return Ok(ran);
         }
         let what = argv.first().copied().unwrap_or_default();
-        Err(Failure::new(Fault::Failed, format!("{}: {what} {}: {}", call.host, self.name, ran.words())))
+        Err(Failure::on(Fault::Failed, call.host, format!("{what} {}: {}", self.name, ran.words())))
     }
 
     async fn look(&self, call: &Call<'_>) -> Result<Now, Failure> {
@@ -326,7 +326,7 @@ impl<'c> Order<'c> {
         let (Some(exists), Some(is_root), Some(path), Some(mounts), true) =
             (lines.next(), lines.next(), lines.next(), lines.next(), ran.success() && !ran.cut)
         else {
-            return Err(Failure::new(Fault::Failed, format!("{}: read the mounts: {}", call.host, ran.words())));
+            return Err(Failure::on(Fault::Failed, call.host, format!("read the mounts: {}", ran.words())));
         };
         let (exists, is_root) = (exists == "yes", is_root == "yes");
         Ok(Now { exists, is_root, path: path.to_owned(), mounted: Mounted::read(mounts) })

@@ -51,8 +51,8 @@ impl Module for Package {
             let short = name.rsplit('.').next().unwrap_or(&name);
             let Some((_, row)) = MANAGERS.iter().find(|(known, _)| *known == short) else {
                 let known: Vec<&str> = MANAGERS.iter().map(|(name, _)| *name).collect();
-                let msg = format!("{}: quorate has no module for `{name}`, only for {}", call.host, known.join(", "));
-                return Err(Failure::new(Fault::Failed, msg));
+                let what = format!("quorate has no module for `{name}`, only for {}", known.join(", "));
+                return Err(Failure::on(Fault::Failed, call.host, what));
             };
             call.args = complete(row, call.args)?;
             match row.module {
@@ -75,8 +75,8 @@ async fn manager(call: &Call<'_>) -> Result<String, Failure> {
     let ran = call.probe.script("find the package manager", FIND, &[], None).await?;
     let name = String::from_utf8_lossy(&ran.stdout).trim().to_owned();
     if name.is_empty() {
-        let msg = format!("{}: Could not detect a package manager. Try using the \"use\" option.", call.host);
-        return Err(Failure::new(Fault::Failed, msg));
+        let what = "Could not detect a package manager. Try using the \"use\" option.";
+        return Err(Failure::on(Fault::Failed, call.host, what));
     }
     Ok(name)
 }

@@ -68,7 +68,7 @@ struct PackageFacts;
 impl Module for PackageFacts {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let failed = |what: String| Failure::new(Fault::Failed, format!("{}: package_facts: {what}", call.host));
+            let failed = |what: String| Failure::on(Fault::Failed, call.host, format!("package_facts: {what}"));
             let mut args = vec![call.text("strategy").unwrap_or_default()];
             for name in call.args.get("manager").and_then(Value::as_array).into_iter().flatten() {
                 let name = name.as_str().unwrap_or_default().to_lowercase();

@@ -25,7 +25,7 @@ impl Module for Ping {
             // Only running a command shows that `become` works.
             let ran = call.probe.run(&["true"]).await?;
             if !ran.success() {
-                return Err(Failure::new(Fault::Failed, format!("{}: {}", call.host, ran.words())));
+                return Err(Failure::on(Fault::Failed, call.host, ran.words()));
             }
             let mut result = Map::new();
             result.insert("ping".to_owned(), Value::from(call.text("data").unwrap_or_default()));

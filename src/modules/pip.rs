@@ -122,8 +122,8 @@ impl Module for Pip {
                 place = Place::find(&call).await?;
             }
             if place.pip.is_empty() {
-                let msg = format!("{}: {} has neither pip3 nor pip", call.host, place.env);
-                return Err(Failure::new(Fault::Failed, msg));
+                let what = format!("{} has neither pip3 nor pip", place.env);
+                return Err(Failure::on(Fault::Failed, call.host, what));
             }
             let Some(words) = order.words(&call, &place)? else {
                 if !creates {
@@ -255,7 +255,7 @@ impl Place {
         let (Some(chdir), Some(env), Some(exists), Some(python), true) =
             (lines.next(), lines.next(), lines.next(), lines.next(), ran.success())
         else {
-            return Err(Failure::new(Fault::Failed, format!("{}: look for pip: {}", call.host, ran.words())));
+            return Err(Failure::on(Fault::Failed, call.host, format!("look for pip: {}", ran.words())));
         };
         Ok(Self { chdir, env, exists: exists == "yes", python, pip: lines.collect() })
     }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Map, Value};
 
-use crate::events::{Fault, Kind};
+use crate::events::{Cause, Fault, Kind};
 use crate::remote::{Probe, RunOptions};
 use crate::transport::BoxFuture;
 
@@ -62,7 +62,7 @@ fn seconds(call: &Call<'_>, name: &str) -> Option<Duration> {
 }
 
 async fn reboot(call: &Call<'_>) -> Result<Outcome, Failure> {
-    let (begun, before) = (Instant::now(), call.probe.boot_id().await?);
+    let (started, before) = (Instant::now(), call.probe.boot_id().await?);
     call.fleet.may_stop(&Stops::Host).await?;
     let Some(change) = &call.change else { return Ok(outcome(None)) };
     // If this machine reboots itself, quorate can't wait for the end.
@@ -82,8 +82,8 @@ async fn reboot(call: &Call<'_>) -> Result<Outcome, Failure> {
     };
     match ordered {
         Ok(ran) if !ran.success() => {
-            let what = format!("{}: the reboot was refused: {}", call.host, ran.words());
-            return Err(Failure::new(Fault::Failed, what));
+            let what = format!("the reboot was refused: {}", ran.words());
+            return Err(Failure::on(Fault::Failed, call.host, what));
         }
         // The connection may be lost before the answer arrives: the boot ID shows whether the reboot was ordered.
         Ok(_) | Err(_) => {}
@@ -91,12 +91,12 @@ async fn reboot(call: &Call<'_>) -> Result<Outcome, Failure> {
     if is_own {
         let text = format!("{} is the machine that quorate runs on; it will reboot in {delay} min", call.host);
         (call.say)(Kind::Warning { text })?;
-        return Ok(outcome(Some(begun.elapsed())));
+        return Ok(outcome(Some(started.elapsed())));
     }
     let limit = seconds(call, "reboot_timeout").unwrap_or(Duration::from_secs(600)) + Duration::from_secs(delay * 60);
-    back(call, &before, begun, limit).await?;
+    back(call, &before, started, limit).await?;
     tokio::time::sleep(seconds(call, "post_reboot_delay").unwrap_or_default()).await;
-    Ok(outcome(Some(begun.elapsed())))
+    Ok(outcome(Some(started.elapsed())))
 }
 
 fn folders(call: &Call<'_>) -> Vec<String> {
@@ -105,36 +105,49 @@ fn folders(call: &Call<'_>) -> Vec<String> {
 }
 
 /// Waits until the host has a new boot ID and the test command succeeds.
-async fn back(call: &Call<'_>, before: &str, begun: Instant, limit: Duration) -> Result<(), Failure> {
+async fn back(call: &Call<'_>, before: &str, started: Instant, limit: Duration) -> Result<(), Failure> {
     let probe = call.probe.clone().once();
     let patience = seconds(call, "connect_timeout").unwrap_or(Duration::from_secs(30));
-    let mut why = "it does not go down".to_owned();
-    while begun.elapsed() < limit {
-        if (call.stopping)() && why.contains("go down") {
-            return Err(Failure::new(
+    let mut not_back = NotBack::StillUp;
+    while started.elapsed() < limit {
+        if (call.stopping)() && matches!(not_back, NotBack::StillUp) {
+            return Err(Failure::on(
                 Fault::Stopped,
-                format!("{}: stopped waiting for the reboot; it was ordered and may still happen", call.host),
+                call.host,
+                "stopped waiting for the reboot; it was ordered and may still happen",
             ));
         }
-        match tokio::time::timeout(patience, answers(call, &probe, before)).await {
+        not_back = match tokio::time::timeout(patience, answers(call, &probe, before)).await {
             Ok(Ok(None)) => return Ok(()),
-            Ok(Ok(Some(not_yet))) => why = not_yet,
-            Ok(Err(failure)) => why = failure.msg,
-            Err(_) => why = format!("no answer within {} s", patience.as_secs()),
-        }
+            Ok(Ok(Some(not_back))) => not_back,
+            Ok(Err(failure)) => NotBack::Unusable(*failure.cause),
+            Err(_) => NotBack::Unusable(Cause::new(format!("no answer within {} s", patience.as_secs()))),
+        };
         tokio::time::sleep(PAUSE).await;
     }
-    let waited = begun.elapsed().as_secs();
-    Err(Failure::new(Fault::Unreachable, format!("{}: not back {waited} s after the reboot order: {why}", call.host)))
+    let why = match not_back {
+        NotBack::StillUp => Cause::new("it does not go down"),
+        NotBack::Unusable(cause) => cause,
+    };
+    let introduction = format!("not back {} s after the reboot order: ", started.elapsed().as_secs());
+    Err(Failure::of(Fault::Unreachable, why.quoted_on(call.host, &introduction)))
+}
+
+/// Why a host does not count as back yet.
+enum NotBack {
+    /// The host still has its old boot ID.
+    StillUp,
+    /// The host does not answer, or the test command fails.
+    Unusable(Cause),
 }
 
 /// Returns the reason why the host does not count as back yet, if there is one.
-async fn answers(call: &Call<'_>, probe: &Probe, before: &str) -> Result<Option<String>, Failure> {
+async fn answers(call: &Call<'_>, probe: &Probe, before: &str) -> Result<Option<NotBack>, Failure> {
     if probe.boot_id().await? == before {
-        return Ok(Some("it does not go down".to_owned()));
+        return Ok(Some(NotBack::StillUp));
     }
     let ran = probe.run(&["/bin/sh", "-c", call.text("test_command").unwrap_or("whoami")]).await?;
-    Ok((!ran.success()).then(|| format!("the test command failed: {}", ran.words())))
+    Ok((!ran.success()).then(|| NotBack::Unusable(Cause::new(format!("the test command failed: {}", ran.words())))))
 }
 
 fn outcome(took: Option<Duration>) -> Outcome {

@@ -58,7 +58,7 @@ impl Module for Script {
             }
             let chdir = remote_path(&call, "chdir")?;
             let line = line(&call)?;
-            let wrong = |what: String| Failure::new(Fault::Failed, format!("{}: script: {what}", call.host));
+            let wrong = |what: String| Failure::on(Fault::Failed, call.host, format!("script: {what}"));
             let (name, rest) = first_word(&line).ok_or_else(|| wrong(format!("unclosed quote in `{line}`")))?;
             let source = local::find(call.playbook_dir, "files", &name)?;
             let content = copy::source(&call, &source, true).await?;

@@ -66,7 +66,7 @@ impl Module for SeBoolean {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
             let name = call.text("name").unwrap_or_default();
-            let wrong = |why: &str| Failure::new(Fault::Failed, format!("{}: seboolean: {why}", call.host));
+            let wrong = |why: &str| Failure::on(Fault::Failed, call.host, format!("seboolean: {why}"));
             if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_') {
                 return Err(wrong(&format!("`{name}` is not the name of a boolean")));
             }

@@ -73,7 +73,7 @@ impl Module for ServiceFacts {
             let options = RunOptions { cap: Some(CAP), ..RunOptions::default() };
             let ran = call.probe.script_with("list the services", LOOK, &[], options).await?;
             if !ran.success() || ran.cut {
-                return Err(Failure::new(Fault::Failed, format!("{}: list the services: {}", call.host, ran.words())));
+                return Err(Failure::on(Fault::Failed, call.host, format!("list the services: {}", ran.words())));
             }
             for line in String::from_utf8_lossy(&ran.stderr).lines().filter(|line| line.contains("are missing:")) {
                 (call.say)(Kind::Warning { text: format!("{}: {line}", call.host) })?;

@@ -94,9 +94,7 @@ impl Module for StatModule {
                 Map::from_iter([("exists".to_owned(), Value::from(false))])
             } else {
                 let read = Printed::from_output(&ran.stdout).and_then(|printed| printed.mapping(&call));
-                read.ok_or_else(|| {
-                    Failure::new(Fault::Failed, format!("{}: stat {path}: unexpected output", call.host))
-                })?
+                read.ok_or_else(|| Failure::on(Fault::Failed, call.host, format!("stat {path}: unexpected output")))?
             };
             if stat.len() > 1 {
                 stat.insert("path".to_owned(), Value::from(path.as_str()));

@@ -139,7 +139,7 @@ impl There {
 async fn look(call: &Call<'_>, name: &str) -> Result<There, Failure> {
     let file = needed_path(call, "sysctl_file")?;
     let ran = call.probe.script(&format!("read {name}"), LOOK, &[name, file.as_str()], None).await?;
-    let failed = |what: String| Failure::new(Fault::Failed, format!("{}: read {name}: {what}", call.host));
+    let failed = |what: String| Failure::on(Fault::Failed, call.host, format!("read {name}: {what}"));
     if !ran.success() || ran.cut {
         return Err(failed(ran.words()));
     }
@@ -158,7 +158,7 @@ async fn tool(call: &Call<'_>, change: &Change, arguments: &[&str]) -> Result<()
     if ran.success() && !refused(&ran) {
         return Ok(());
     }
-    Err(Failure::new(Fault::Failed, format!("{}: {}: {}", call.host, argv.join(" "), ran.words())))
+    Err(Failure::on(Fault::Failed, call.host, format!("{}: {}", argv.join(" "), ran.words())))
 }
 
 /// Whether the kernel has refused a value: sysctl may end with 0 nevertheless.

@@ -55,7 +55,7 @@ pub const ROW: Row = Row {
 
 /// The unit's state that a task asks for.
 #[derive(Clone, Copy, Debug, Default)]
-struct Wish<'a> {
+struct DesiredUnit<'a> {
     state: Option<&'a str>,
     enabled: Option<bool>,
     masked: Option<bool>,
@@ -67,8 +67,8 @@ impl Module for Systemd {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
             let flag = |name: &str| call.args.get(name).and_then(Value::as_bool);
-            let wish = Wish { state: call.text("state"), enabled: flag("enabled"), masked: flag("masked") };
-            let idle = wish.state.is_none() && wish.enabled.is_none() && wish.masked.is_none();
+            let desired = DesiredUnit { state: call.text("state"), enabled: flag("enabled"), masked: flag("masked") };
+            let idle = desired.state.is_none() && desired.enabled.is_none() && desired.masked.is_none();
             let reload = call.flag("daemon_reload");
             let name = call.text("name");
             if name.is_none() && (!idle || !reload) {
@@ -79,16 +79,16 @@ impl Module for Systemd {
                 change.unit("", UnitAction::DaemonReload, false).await?;
             }
             let Some(name) = name else {
-                return Ok(Outcome { result: said(&wish, None), ..Outcome::default() });
+                return Ok(Outcome { result: said(&desired, None), ..Outcome::default() });
             };
-            one(&call, name, &wish, idle).await
+            one(&call, name, &desired, idle).await
         })
     }
 }
 
-async fn one(call: &Call<'_>, name: &str, wish: &Wish<'_>, idle: bool) -> Result<Outcome, Failure> {
+async fn one(call: &Call<'_>, name: &str, desired: &DesiredUnit<'_>, idle: bool) -> Result<Outcome, Failure> {
     let unit = call.probe.unit(name).await?;
-    let mut result = said(wish, Some(&unit));
+    let mut result = said(desired, Some(&unit));
     result.insert("name".to_owned(), Value::from(name));
     if !unit.exists() && !idle {
         if call.change.is_none() && call.flag("daemon_reload") {
@@ -96,10 +96,10 @@ async fn one(call: &Call<'_>, name: &str, wish: &Wish<'_>, idle: bool) -> Result
             (call.say)(Kind::Warning { text })?;
             return Ok(Outcome { changed: true, result, ..Outcome::default() });
         }
-        let msg = format!("{}: could not find the requested service {name}", call.host);
-        return Err(Failure::new(Fault::Failed, msg).with(result));
+        let what = format!("could not find the requested service {name}");
+        return Err(Failure::on(Fault::Failed, call.host, what).with(result));
     }
-    let steps = steps(&unit, wish, call.attempt > 1);
+    let steps = steps(&unit, desired, call.attempt > 1);
     if let Some(step) = steps.iter().find(|step| is_job(**step)) {
         let (id, program) = (unit.get("Id"), unit.binary());
         let id = if id.is_empty() { name } else { id };
@@ -115,7 +115,7 @@ async fn one(call: &Call<'_>, name: &str, wish: &Wish<'_>, idle: bool) -> Result
         let change = patient(change, &unit);
         for step in &steps {
             let done = change.unit(name, *step, is_job(*step) && call.flag("no_block")).await;
-            done.map_err(|error| Failure { result: result.clone(), ..Failure::from(error) })?;
+            done.map_err(|error| Failure::from(error).with(result.clone()))?;
         }
     }
     Ok(Outcome { changed: !steps.is_empty(), result, ..Outcome::default() })
@@ -137,22 +137,22 @@ fn patient(change: &Change, unit: &UnitState) -> Change {
 
 /// Returns the necessary steps in order; none if the unit is as requested. If an earlier attempt has `begun` this, the unit may be starting because
 /// of it: the start is then repeated, which systemd merges into the same job, so that quorate sees how it ends.
-fn steps(unit: &UnitState, wish: &Wish<'_>, begun: bool) -> Vec<UnitAction> {
+fn steps(unit: &UnitState, desired: &DesiredUnit<'_>, begun: bool) -> Vec<UnitAction> {
     let mut steps = Vec::new();
     let masked = unit.load_state() == "masked" || unit.unit_file_state().starts_with("masked");
-    match wish.masked {
+    match desired.masked {
         Some(true) if !masked => steps.push(UnitAction::Mask),
         Some(false) if masked => steps.push(UnitAction::Unmask),
         _ => {}
     }
-    match wish.enabled {
+    match desired.enabled {
         Some(wanted) if wanted != is_enabled(unit).unwrap_or(wanted) => {
             steps.push(if wanted { UnitAction::Enable } else { UnitAction::Disable });
         }
         _ => {}
     }
     let running = matches!(unit.active_state(), "active" | "activating" | "reloading" | "refreshing");
-    match wish.state {
+    match desired.state {
         Some("started") if !running || (begun && unit.active_state() == "activating") => steps.push(UnitAction::Start),
         Some("stopped") if running || unit.active_state() == "deactivating" => steps.push(UnitAction::Stop),
         Some("restarted") => steps.push(UnitAction::Restart),
@@ -172,12 +172,12 @@ fn is_enabled(unit: &UnitState) -> Option<bool> {
     }
 }
 
-fn said(wish: &Wish<'_>, unit: Option<&UnitState>) -> Map<String, Value> {
+fn said(desired: &DesiredUnit<'_>, unit: Option<&UnitState>) -> Map<String, Value> {
     let mut result = Map::new();
-    if let Some(state) = wish.state {
+    if let Some(state) = desired.state {
         result.insert("state".to_owned(), Value::from(state));
     }
-    if let Some(enabled) = wish.enabled {
+    if let Some(enabled) = desired.enabled {
         result.insert("enabled".to_owned(), Value::from(enabled));
     }
     let properties = unit.into_iter().flat_map(|unit| &unit.properties);

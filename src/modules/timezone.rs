@@ -120,17 +120,15 @@ impl Module for Timezone {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
             let (zone, clock) = (call.text("name"), call.text("hwclock"));
-            let wrong = |msg: &str| Failure::new(Fault::Failed, format!("timezone: {msg}"));
             if zone.or(clock).is_none() {
                 return Err(wrong("one of the following is required: hwclock, name"));
             }
-            let is_name = |c: char| c.is_ascii_alphanumeric() || "/_+-".contains(c);
-            if zone.is_some_and(|zone| !zone.chars().all(is_name) || zone.starts_with(['/', '-']) || zone.is_empty()) {
+            if zone.is_some_and(|zone| !is_zone_name(zone)) {
                 return Err(wrong(&format!("given timezone \"{}\" is not available", zone.unwrap_or_default())));
             }
             let before = look(&call).await?;
-            let differs = |wanted: Option<&str>, is: &str| wanted.is_some_and(|wanted| wanted != is);
-            let (sets_zone, sets_clock) = (differs(zone, &before.zone), differs(clock, &before.clock));
+            let sets_zone = differs(zone, &before.zone);
+            let sets_clock = differs(clock, &before.clock);
             if !sets_zone && !sets_clock {
                 return Ok(Outcome::default());
             }
@@ -159,6 +157,20 @@ impl Module for Timezone {
             Ok(Outcome { changed: true, diff: Vec::from_iter(call.diff.then_some(diff)), ..Outcome::default() })
         })
     }
+}
+
+fn is_zone_name(zone: &str) -> bool {
+    !zone.is_empty()
+        && !zone.starts_with(['/', '-'])
+        && zone.chars().all(|c| c.is_ascii_alphanumeric() || "/_+-".contains(c))
+}
+
+fn differs(wanted: Option<&str>, current: &str) -> bool {
+    wanted.is_some_and(|wanted| wanted != current)
+}
+
+fn wrong(msg: &str) -> Failure {
+    Failure::new(Fault::Failed, format!("timezone: {msg}"))
 }
 
 /// How a host keeps its time.
@@ -193,5 +205,5 @@ fn done(call: &Call<'_>, act: &str, ran: &Ran) -> Result<(), Failure> {
     if ran.success() {
         return Ok(());
     }
-    Err(Failure::new(Fault::Failed, format!("{}: {act}: {}", call.host, ran.words())))
+    Err(Failure::on(Fault::Failed, call.host, format!("{act}: {}", ran.words())))
 }

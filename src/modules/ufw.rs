@@ -176,7 +176,7 @@ impl Firewall {
     async fn look(call: &Call<'_>) -> Result<Self, Failure> {
         let ran = call.probe.script("read the firewall's state", LOOK, &[], None).await?;
         if !ran.success() || ran.cut {
-            return Err(Failure::new(Fault::Failed, format!("{}: ufw status: {}", call.host, ran.words())));
+            return Err(Failure::on(Fault::Failed, call.host, format!("ufw status: {}", ran.words())));
         }
         let text = String::from_utf8_lossy(&ran.stdout).into_owned();
         let mut parts = text.split('\0').map(ToOwned::to_owned);
@@ -241,7 +241,7 @@ impl Task<'_> {
 
     fn failed(&self, command: &str, why: &str) -> Failure {
         let result = Map::from_iter([("commands".to_owned(), Value::from(self.commands.clone()))]);
-        Failure::new(Fault::Failed, format!("{}: {command}: {why}", self.call.host)).with(result)
+        Failure::on(Fault::Failed, self.call.host, format!("{command}: {why}")).with(result)
     }
 }
 

@@ -135,7 +135,7 @@ enum Source {
 
 impl Source {
     async fn of(call: &Call<'_>) -> Result<Self, Failure> {
-        let wrong = |what: String| Failure::new(Fault::Failed, format!("{}: {what}", call.host));
+        let wrong = |what: String| Failure::on(Fault::Failed, call.host, what);
         let src = call.text("src").unwrap_or_default();
         let copied = call.args.get("copy").and_then(Value::as_bool);
         if !copied.map_or_else(|| call.flag("remote_src"), |copied| !copied) {
@@ -215,9 +215,9 @@ async fn unpack(call: &Call<'_>, path: &RemotePath, dest: &RemotePath) -> Result
             ("err".to_owned(), text(&ran.stderr)),
         ]);
         if !ran.success() {
-            let msg = format!("{}: failed to unpack {path} to {dest}: {}", call.host, ran.words());
+            let what = format!("failed to unpack {path} to {dest}: {}", ran.words());
             let result = Map::from_iter([("extract_results".to_owned(), Value::Object(about))]);
-            return Err(Failure::new(Fault::Failed, msg).with(result));
+            return Err(Failure::on(Fault::Failed, call.host, what).with(result));
         }
         extracted = Some(about);
     }

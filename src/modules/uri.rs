@@ -250,8 +250,8 @@ async fn told(
         result.insert("msg".to_owned(), Value::from(summary));
         return Ok(Outcome { changed, result, ..Outcome::default() });
     }
-    let msg = format!("{}: status code was {} and not {good:?}: {summary} ({url})", call.host, answer.status);
-    Err(Failure::new(Fault::Failed, msg).with(result))
+    let what = format!("status code was {} and not {good:?}: {summary} ({url})", answer.status);
+    Err(Failure::on(Fault::Failed, call.host, what).with(result))
 }
 
 /// Returns a body as text: Latin-1 if its content type says so, or else UTF-8.
@@ -266,14 +266,17 @@ fn decoded(body: &[u8], kind: &str) -> String {
 fn unanswered(call: &Call<'_>, failure: Failure, good: &[i64], began: Instant) -> Failure {
     let url = call.text("url").unwrap_or_default();
     let url = Target::from_url(url).map_or_else(|_| url.to_owned(), |target| target.shown);
-    let msg = format!("{}: status code was -1 and not {good:?}: {} ({url})", call.host, failure.msg);
+    let introduction = format!("status code was -1 and not {good:?}: ");
+    let failure = failure.amended(|cause| {
+        *cause = std::mem::take(cause).quoted_on(call.host, &introduction).followed_by(&format!(" ({url})"));
+    });
     let result = Map::from_iter([
         ("status".to_owned(), Value::from(-1)),
         ("url".to_owned(), Value::from(url)),
         ("redirected".to_owned(), Value::from(false)),
         ("elapsed".to_owned(), Value::from(began.elapsed().as_secs())),
     ]);
-    Failure { msg, ..failure }.with(result)
+    failure.with(result)
 }
 
 #[cfg(test)]

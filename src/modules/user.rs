@@ -135,11 +135,11 @@ impl Module for User {
             if call.flag("append") && !call.args.contains_key("groups") {
                 return Err(Failure::new(Fault::Failed, "user: append is True but groups is missing"));
             }
-            let wish = tools::Wish::of(&call)?;
-            if let Some(text) = wish.doubts() {
+            let desired = tools::DesiredAccount::of(&call)?;
+            if let Some(text) = desired.doubts() {
                 (call.say)(Kind::Warning { text: format!("{}: {text}", call.host) })?;
             }
-            let found = Accounts::of(&call.probe, name, call.text("home"), &wish.group_names()).await?;
+            let found = Accounts::of(&call.probe, name, call.text("home"), &desired.group_names()).await?;
             if call.text("seuser").is_some() && !found.selinux {
                 let text = format!("{}: `seuser` has no effect, since the host does not use SELinux", call.host);
                 (call.say)(Kind::Warning { text })?;
@@ -153,7 +153,7 @@ impl Module for User {
             if absent {
                 work.remove(&found).await?;
             } else {
-                work.establish(&found, &wish).await?;
+                work.establish(&found, &desired).await?;
             }
             Ok(work.outcome())
         })
@@ -211,7 +211,7 @@ impl<'a> Work<'a> {
         let mut result = Map::new();
         result.insert("name".to_owned(), Value::from(self.name));
         result.insert("rc".to_owned(), Value::from(rc));
-        Failure::new(Fault::Failed, format!("{}: {}: {what}", self.call.host, self.name)).with(result)
+        Failure::on(Fault::Failed, self.call.host, format!("{}: {what}", self.name)).with(result)
     }
 
     async fn remove(&mut self, found: &Accounts) -> Result<(), Failure> {
@@ -228,16 +228,16 @@ impl<'a> Work<'a> {
         Ok(())
     }
 
-    async fn establish(&mut self, found: &Accounts, wish: &tools::Wish<'_>) -> Result<(), Failure> {
+    async fn establish(&mut self, found: &Accounts, desired: &tools::DesiredAccount<'_>) -> Result<(), Failure> {
         let call = self.call;
         if found.account.is_none() {
-            let argv = wish.useradd(found)?;
+            let argv = desired.useradd(found)?;
             let parents = call.text("home").filter(|_| call.flag("create_home") && !found.has_parent);
             if let (Some(home), Some(change)) = (parents, &call.change) {
                 self.make_home(change, home, "").await?;
             }
             self.tool(&argv, None).await?;
-            if let Some(password) = wish.first_password() {
+            if let Some(password) = desired.first_password() {
                 self.set_password(&password).await?;
             }
             if let (Some(home), Some(change)) = (parents, &call.change) {
@@ -247,12 +247,12 @@ impl<'a> Work<'a> {
             self.note("system", call.flag("system"));
             self.note("create_home", call.flag("create_home"));
         } else {
-            let argv = wish.usermod(found)?;
+            let argv = desired.usermod(found)?;
             // Only the program and the account: nothing is to be changed.
             if argv.len() > 2 {
                 self.tool(&argv, None).await?;
             }
-            if let Some(password) = wish.next_password(found) {
+            if let Some(password) = desired.next_password(found) {
                 self.set_password(&password).await?;
             }
             self.note("append", call.flag("append"));
@@ -266,7 +266,7 @@ impl<'a> Work<'a> {
         } else {
             found.clone()
         };
-        self.settle(&now, wish).await
+        self.settle(&now, desired).await
     }
 
     async fn set_password(&mut self, hash: &str) -> Result<(), Failure> {
@@ -278,7 +278,7 @@ impl<'a> Work<'a> {
     }
 
     /// Does what is the same for new and old accounts: home, SSH key and limits of the password.
-    async fn settle(&mut self, now: &Accounts, wish: &tools::Wish<'_>) -> Result<(), Failure> {
+    async fn settle(&mut self, now: &Accounts, desired: &tools::DesiredAccount<'_>) -> Result<(), Failure> {
         let call = self.call;
         let Some(account) = &now.account else {
             return Err(self.failure(1, "the account was created, but the host does not know it"));
@@ -300,7 +300,7 @@ impl<'a> Work<'a> {
         if call.flag("generate_ssh_key") {
             key::establish(self, account).await?;
         }
-        let argv = wish.chage(now);
+        let argv = desired.chage(now);
         if argv.len() > 2 {
             self.tool(&argv, None).await?;
         }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use regex::bytes::Regex;
 use serde_json::{Map, Value};
 
-use crate::events::Fault;
+use crate::events::{Cause, Fault};
 use crate::inventory::{Node, Problem};
 use crate::remote::{RemoteError, RemotePath};
 use crate::transport::BoxFuture;
@@ -93,8 +93,8 @@ impl Module for WaitFor {
                 }
                 let left = timeout.saturating_sub(began.elapsed());
                 if left.is_zero() {
-                    let msg = call.text("msg").map_or_else(|| wait.too_late(&call), ToOwned::to_owned);
-                    return Err(Failure::new(Fault::Failed, msg).with(answer(&call, began)));
+                    let cause = call.text("msg").map_or_else(|| wait.too_late(&call), Cause::new);
+                    return Err(Failure::of(Fault::Failed, cause).with(answer(&call, began)));
                 }
                 doze(&call, pause.min(left)).await?;
             }
@@ -129,7 +129,7 @@ pub(super) async fn doze(call: &Call<'_>, long: Duration) -> Result<(), Failure>
     let until = Instant::now() + long;
     loop {
         if (call.stopping)() {
-            return Err(Failure::new(Fault::Stopped, format!("{}: the wait was stopped on request", call.host)));
+            return Err(Failure::on(Fault::Stopped, call.host, "the wait was stopped on request"));
         }
         let left = until.saturating_duration_since(Instant::now());
         if left.is_zero() {
@@ -211,7 +211,7 @@ impl<'a> Wait<'a> {
         Ok(call.probe.greeting(self.host, port, long, PORT_CAP, |bytes| search.is_match(bytes)).await?)
     }
 
-    fn too_late(&self, call: &Call<'_>) -> String {
+    fn too_late(&self, call: &Call<'_>) -> Cause {
         let what = match (&self.path, self.port) {
             (Some(path), _) => format!("file {path}"),
             (None, Some(port)) if self.host.contains(':') => format!("[{}]:{port}", self.host),
@@ -226,7 +226,7 @@ impl<'a> Wait<'a> {
             (false, true) => " to be absent",
             (false, false) => " to stop",
         };
-        format!("{}: timeout when waiting for {what}{to}", call.host)
+        Cause::on(call.host, format!("timeout when waiting for {what}{to}"))
     }
 }
 

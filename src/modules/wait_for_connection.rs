@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Map, Value};
 
-use crate::events::Fault;
+use crate::events::{Cause, Fault};
 use crate::transport::BoxFuture;
 
 use super::row::{Argument, CheckMode, Retry, Row, RunsOn, Shape};
@@ -43,19 +43,20 @@ impl Module for WaitForConnection {
             let elapsed = || Map::from_iter([("elapsed".to_owned(), Value::from(began.elapsed().as_secs()))]);
             doze(&call, seconds("delay")).await?;
             // The delay does not count, as in Ansible.
-            let (until, mut why) = (Instant::now() + seconds("timeout"), "no attempt was made".to_owned());
+            let until = Instant::now() + seconds("timeout");
+            let mut why = Cause::new("no attempt was made");
             while Instant::now() < until {
                 // Logging in takes longer than a connection.
                 let patience = seconds("connect_timeout").max(GLANCE) + Duration::from_secs(5);
                 match tokio::time::timeout(patience, attempt(&call)).await {
                     Ok(Ok(())) => return Ok(Outcome { result: elapsed(), ..Outcome::default() }),
-                    Ok(Err(failure)) => why = failure.msg,
-                    Err(_) => why = format!("no answer within {} s", patience.as_secs()),
+                    Ok(Err(failure)) => why = *failure.cause,
+                    Err(_) => why = Cause::new(format!("no answer within {} s", patience.as_secs())),
                 }
                 doze(&call, seconds("sleep").max(GLANCE)).await?;
             }
-            let msg = format!("{}: timed out waiting for the connection: {why}", call.host);
-            Err(Failure::new(Fault::Failed, msg).with(elapsed()))
+            let cause = why.quoted_on(call.host, "timed out waiting for the connection: ");
+            Err(Failure::of(Fault::Failed, cause).with(elapsed()))
         })
     }
 }

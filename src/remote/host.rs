@@ -44,12 +44,12 @@ pub struct RemoteHost {
 
 /// Why a question to a host, or a change to it, failed.
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.message())]
 pub enum RemoteError {
     /// The command's end was not seen: the connection was lost, or the password failed.
     #[error(transparent)]
     Exec(#[from] ExecError),
     /// The command did not finish within the deadline; it was told to stop, but may still be running.
-    #[error("{host}: {act}: did not finish within {} s; it was told to stop, but may still be running there", deadline.as_secs_f32())]
     Late {
         /// The host.
         host: String,
@@ -59,7 +59,6 @@ pub enum RemoteError {
         deadline: Duration,
     },
     /// sudo refused.
-    #[error("{host}: cannot become {user}: {detail}")]
     Become {
         /// The host.
         host: String,
@@ -69,7 +68,6 @@ pub enum RemoteError {
         detail: String,
     },
     /// The host carried it out, and it failed.
-    #[error("{host}: {act}: {detail}")]
     Failed {
         /// The host.
         host: String,
@@ -79,7 +77,6 @@ pub enum RemoteError {
         detail: String,
     },
     /// The host gave an answer that no healthy host gives.
-    #[error("{host}: {act}: unexpected answer: {detail}")]
     Answer {
         /// The host.
         host: String,
@@ -89,9 +86,6 @@ pub enum RemoteError {
         detail: String,
     },
     /// The run no longer holds the lock that protects this change; the host refused and did nothing.
-    #[error(
-        "{host}: {act}: run {run} no longer holds the lock {lock}: it was broken or taken over, or the host rebooted; nothing more is done here"
-    )]
     Fenced {
         /// The host.
         host: String,
@@ -103,7 +97,6 @@ pub enum RemoteError {
         run: String,
     },
     /// quorate never does such a thing on any host; nothing was sent.
-    #[error("{host}: {act}: refused: {detail}")]
     Refused {
         /// The host.
         host: String,

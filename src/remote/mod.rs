@@ -18,6 +18,7 @@ mod sums;
 #[cfg(test)]
 pub(crate) mod tests;
 mod transaction;
+mod wording;
 
 pub use change::{Attributes, Change, Permit, UnitAction};
 #[expect(deprecated, reason = "programs that were written for earlier releases use these names")]

@@ -8,6 +8,7 @@ mod resident;
 mod scripted;
 mod session;
 pub mod ssh;
+mod wording;
 
 pub use local::LocalSession;
 pub(crate) use resident::RESIDENT_AGE;

@@ -146,7 +146,6 @@ pub struct Output {
 #[derive(Debug, thiserror::Error)]
 pub enum ExecError {
     /// The connection ended, or could not carry the request. If `started`, the command may have done its work.
-    #[error("connection to {host} lost: {detail}")]
     Lost {
         /// The host.
         host: String,
@@ -156,7 +155,6 @@ pub enum ExecError {
         started: bool,
     },
     /// No exit status arrived within the deadline; the command may still be running.
-    #[error("no answer from {host} within {} s", deadline.as_secs_f32())]
     Deadline {
         /// The host.
         host: String,
@@ -164,14 +162,12 @@ pub enum ExecError {
         deadline: Duration,
     },
     /// sudo asked a second time, so the password is wrong; it was sent once and is not sent again.
-    #[error("{host}: the become password was refused")]
     BecomeRefused {
         /// The host.
         host: String,
     },
     /// The host is reachable but did not open the tunnel: nothing listens there, or forwarding is forbidden. The host
     /// is not lost.
-    #[error("{host}: no tunnel to {to}: {detail}")]
     TunnelRefused {
         /// The host.
         host: String,
@@ -181,7 +177,6 @@ pub enum ExecError {
         detail: String,
     },
     /// On this machine, reading the input or writing the output failed.
-    #[error("{host}: {detail}")]
     Local {
         /// The host.
         host: String,
@@ -194,7 +189,6 @@ pub enum ExecError {
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum ConnectError {
     /// The name, the network or a timeout: exit 4.
-    #[error("{host}: unreachable{}: {detail}", via.as_deref().map(|v| format!(" through {v}")).unwrap_or_default())]
     Unreachable {
         /// The host (or the jump host) that did not answer.
         host: String,
@@ -204,7 +198,6 @@ pub enum ConnectError {
         detail: String,
     },
     /// As far as this machine can find out, the name has no address, most often because it is misspelt: exit 4.
-    #[error("{host}: {detail}")]
     NameUnknown {
         /// The host (or the first jump host).
         host: String,
@@ -212,7 +205,6 @@ pub enum ConnectError {
         detail: String,
     },
     /// The host refuses the login: exit 4. Never retried.
-    #[error("{host}: login as {user} refused: {detail}")]
     LoginRefused {
         /// The host.
         host: String,
@@ -222,7 +214,6 @@ pub enum ConnectError {
         detail: String,
     },
     /// The host key is unknown, changed, revoked or of another type: exit 6. Nothing was written.
-    #[error("{host}: {detail}")]
     HostKey {
         /// The host.
         host: String,
@@ -230,7 +221,6 @@ pub enum ConnectError {
         detail: String,
     },
     /// ssh_config, a key file or known_hosts contains something that quorate refuses: exit 5.
-    #[error("{host}: {detail}")]
     Config {
         /// The host.
         host: String,

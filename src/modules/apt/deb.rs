@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::events::Fault;
+use crate::events::{Cause, Fault};
 use crate::modules::installer::failed;
 use crate::modules::{Call, Failure, Outcome};
 use crate::remote::{Ran, RunOptions};
@@ -79,9 +79,8 @@ async fn is_new(call: &Call<'_>, file: &str) -> Result<bool, Failure> {
     }
     let ran = call.probe.script("read a package file", LOOK, &[file], None).await?;
     if !ran.success() {
-        let mut failure = failed(call, "dpkg-deb", &ran);
-        failure.msg = format!("Unable to install package: {}", ran.words());
-        return Err(failure);
+        let what = format!("Unable to install package: {}", ran.words());
+        return Err(failed(call, "dpkg-deb", &ran).amended(|cause| *cause = Cause::new(what)));
     }
     let text = String::from_utf8_lossy(&ran.stdout).into_owned();
     let mut lines = text.lines().skip(1);

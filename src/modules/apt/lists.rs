@@ -59,8 +59,8 @@ pub(in crate::modules) async fn refresh(call: &Call<'_>) -> Result<(), Failure> 
         }
         tried += 1;
         if tried >= tries || is_locked || (call.stopping)() {
-            let msg = format!("{}: Failed to update apt cache after {tried} retries: {}", call.host, ran.words());
-            return Err(Failure::new(Fault::Failed, msg));
+            let what = format!("Failed to update apt cache after {tried} retries: {}", ran.words());
+            return Err(Failure::on(Fault::Failed, call.host, what));
         }
         let pause = delay.min(longest);
         let why = ran.words();

@@ -94,7 +94,7 @@ impl Packages {
         let options = RunOptions { cap: Some(CAP), ..RunOptions::default() };
         let ran = call.probe.script_with("read the state of packages", ASK, &args, options).await?;
         if !ran.success() {
-            return Err(Failure::new(Fault::Failed, format!("{}: apt-cache failed: {}", call.host, ran.words())));
+            return Err(Failure::on(Fault::Failed, call.host, format!("apt-cache failed: {}", ran.words())));
         }
         Ok(Self::parse(&String::from_utf8_lossy(&ran.stdout)))
     }

@@ -37,7 +37,7 @@ impl Keyrings {
     pub(in crate::modules) async fn ask(call: &Call<'_>, only: Option<&str>) -> Result<Self, Failure> {
         let options = RunOptions { cap: Some(CAP), ..RunOptions::default() };
         let ran = call.probe.script_with("read apt's keys", READ, &[only.unwrap_or_default()], options).await?;
-        let wrong = |why: String| Failure::new(Fault::Failed, format!("{}: {why}", call.host));
+        let wrong = |why: String| Failure::on(Fault::Failed, call.host, why);
         if !ran.success() {
             return Err(wrong(format!("Unable to list public keys: {}", ran.words())));
         }
@@ -97,7 +97,7 @@ fn primary(certificate: &Certificate) -> &str {
 
 /// Writes a file with these keys, or removes it if there are none.
 async fn write(change: &Change, path: &str, keys: &[&Certificate]) -> Result<(), Failure> {
-    let wrong = |why: &str| Failure::new(Fault::Failed, format!("{}: {path} {why}", change.name()));
+    let wrong = |why: &str| Failure::on(Fault::Failed, change.name(), format!("{path} {why}"));
     let file = RemotePath::from_absolute(path).ok_or_else(|| wrong("is not an absolute path without `..`"))?;
     if keys.is_empty() {
         change.remove(&file, false).await?;

@@ -33,7 +33,7 @@ impl<'a> Archive<'a> {
         let about = format!("https://api.launchpad.net/1.0/~{}/+archive/{}", self.owner, self.name);
         let page = web::page(call, &about).await?;
         let page: Value = serde_json::from_slice(&page).unwrap_or_default();
-        let wrong = |why: String| Failure::new(Fault::Failed, format!("{}: {why}", call.host));
+        let wrong = |why: String| Failure::on(Fault::Failed, call.host, why);
         let key = page.get("signing_key_fingerprint").and_then(Value::as_str);
         let key = key.ok_or_else(|| wrong(format!("{about} does not say which key signs the archive")))?;
         let keyrings = Keyrings::ask(call, None).await?;

@@ -51,8 +51,7 @@ impl Member<'_> {
             Ok(Err(why)) => seen.health = Err(secrets.hide(&why)),
             // Before the run this is refused. Later, a command may be missing while its package is upgraded.
             Err(failure) => {
-                let why = failure.msg.lines().next().unwrap_or_default();
-                seen.health = Err(why.strip_prefix(&format!("{}: ", self.host)).unwrap_or(why).to_owned());
+                seen.health = Err(failure.cause.summary().without_host(self.host).to_string());
                 seen.misfit = Some(failure).filter(|failure| failure.fault == Fault::Input);
             }
         }

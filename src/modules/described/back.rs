@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::events::{Fault, Kind};
+use crate::events::{Cause, Fault, Kind};
 use crate::modules::guard::carriers::Carriers;
 use crate::modules::guard::jobs::is_changing;
 use crate::modules::guard::{After, OnHost, PermissionRequest, last_words};
@@ -49,10 +49,10 @@ impl Now {
 
 impl Described {
     /// Waits for these members, and for those that could not serve without them.
-    pub(super) async fn are_back(&self, request: &PermissionRequest<'_>, on: &OnHost) -> Result<After, Failure> {
+    pub(super) async fn wait_until_back(&self, request: &PermissionRequest<'_>, on: &OnHost) -> Result<After, Failure> {
         let history = History::of(request.fleet, &self.name);
         let is_early = history.lock().early.iter().any(|early| early.host == on.host);
-        if self.host_is_back(request, on, is_early).await? == After::Stopped {
+        if self.wait_for_host(request, on, is_early).await? == After::Stopped {
             return Ok(After::Stopped);
         }
         history.lock().mended = None;
@@ -61,12 +61,12 @@ impl Described {
         let is_due = |early: &mut OnHost| !is_early && hosts.contains(&early.host.as_str());
         let due: Vec<OnHost> = history.lock().early.extract_if(.., is_due).collect();
         for early in due {
-            self.host_is_back(request, &early, false).await?;
+            self.wait_for_host(request, &early, false).await?;
         }
         Ok(After::Back)
     }
 
-    async fn host_is_back(
+    async fn wait_for_host(
         &self,
         request: &PermissionRequest<'_>,
         on: &OnHost,
@@ -84,7 +84,7 @@ impl Described {
         };
         for seat in seats.iter().filter(|seat| seat.is_among(on)) {
             let unit = seat.units.iter().find(|unit| on.units.contains(unit)).map_or(seat.first_unit(), String::as_str);
-            if Box::pin(self.is_back(request, seat, unit, is_early)).await? == After::Stopped {
+            if Box::pin(self.wait_for_member(request, seat, unit, is_early)).await? == After::Stopped {
                 return Ok(After::Stopped);
             }
         }
@@ -92,7 +92,7 @@ impl Described {
     }
 
     /// Waits for the member that was last in this unit.
-    async fn is_back<'s>(
+    async fn wait_for_member<'s>(
         &self,
         request: &PermissionRequest<'_>,
         seat: &'s Seat,
@@ -102,7 +102,9 @@ impl Described {
         let host = seat.host.as_str();
         let member = self.member(request.fleet, host)?;
         let (started, limit) = (Instant::now(), member.of.catch_up_timeout);
-        let (mut starts, mut why, mut said) = (None, "it does not answer".to_owned(), String::new());
+        let mut starts = None;
+        let mut why = Cause::new("it does not answer");
+        let mut said = String::new();
         let (mut revived, mut again) = (member.of.revive.is_none() && member.of.drain.is_none(), PAUSE);
         let mut took = Duration::ZERO;
         loop {
@@ -125,8 +127,13 @@ impl Described {
             };
             match now {
                 Now::Stopped => return Ok(After::Stopped),
-                Now::Gone(how) => return Err(self.gone((request, &probe), host, unit, &how).await),
-                Now::Changes => why = format!("systemd reports {} ({})", state.active_state(), state.sub_state()),
+                Now::Gone(how) => {
+                    let cause = Cause::on(host, format!("{unit} did not come back: {how}"));
+                    return Err(self.gone(request, &probe, host, unit, cause).await);
+                }
+                Now::Changes => {
+                    why = Cause::new(format!("systemd reports {} ({})", state.active_state(), state.sub_state()))
+                }
                 Now::Runs => {
                     let asked = Instant::now();
                     let seen = member.look(seat).await;
@@ -138,27 +145,27 @@ impl Described {
                         match member.in_unit(unit).revive(&seen, request.say).await {
                             Ok(()) => revived = true,
                             Err(failure) => {
-                                why = failure.msg;
+                                why = *failure.cause;
                                 tokio::time::sleep(again).await;
                                 again *= 2;
                             }
                         }
                     } else if let Some(not_yet) = self.lacks(request, &seen).await {
-                        why = not_yet;
+                        why = Cause::new(not_yet);
                     } else {
                         return Ok(After::Back);
                     }
                 }
             }
             if started.elapsed() > limit {
-                let why = format!(
-                    "not healthy after {} s: {why}\nif it only needs more time, raise the guard's `catch_up_timeout`",
-                    started.elapsed().as_secs()
-                );
-                return Err(self.gone((request, &probe), host, unit, &why).await);
+                let waited = started.elapsed().as_secs();
+                let cause = why
+                    .quoted_on(host, &format!("{unit} did not come back: not healthy after {waited} s: "))
+                    .followed_by("\nif it only needs more time, raise the guard's `catch_up_timeout`");
+                return Err(self.gone(request, &probe, host, unit, cause).await);
             }
-            if said != why && started.elapsed() > RECONNECT {
-                said.clone_from(&why);
+            if said != why.to_string() && started.elapsed() > RECONNECT {
+                said = why.to_string();
                 let (host, act) = (host.to_owned(), "catch up".to_owned());
                 (request.say)(Kind::Progress { host, act, text: said.clone(), done: None, total: None })?;
             }
@@ -190,10 +197,11 @@ impl Described {
     /// The failure for a member that does not come back, with the last lines of its journal.
     async fn gone(
         &self,
-        (request, probe): (&PermissionRequest<'_>, &Probe),
+        request: &PermissionRequest<'_>,
+        probe: &Probe,
         host: &str,
         unit: &str,
-        why: &str,
+        cause: Cause,
     ) -> Failure {
         let (mut fault, mut others) = (Fault::MemberDown, String::new());
         let on = OnHost { host: host.to_owned(), units: vec![unit.to_owned()] };
@@ -207,8 +215,7 @@ impl Described {
             others = format!("\n{left} of {all} members are healthy");
         }
         let last = last_words(probe, unit).await;
-        let text = format!("{host}: {unit} did not come back: {why}{others}\nno other member will be stopped{last}");
-        Failure::new(fault, text)
+        Failure::of(fault, cause.followed_by(&format!("{others}\nno other member will be stopped{last}")))
     }
 }
 

@@ -16,7 +16,7 @@ use super::seen::{Seat, Seen};
 const ASK: &str = r#"for name; do [ ! -e "/var/lib/quorate/drained/$name" ] || echo drained; done"#;
 /// Notes that the member `$1` is drained.
 const NOTE: &str = r#"umask 022; mkdir -p /var/lib/quorate/drained && : >"/var/lib/quorate/drained/$1""#;
-/// Forgets that.
+/// Removes the notes that these members are drained.
 const FORGET: &str = r#"for name; do rm -f "/var/lib/quorate/drained/$name"; done; rmdir /var/lib/quorate/drained /var/lib/quorate 2>/dev/null; true"#;
 
 /// The members that this run has drained, by mark and host, and whether each was healthy until then.
@@ -88,7 +88,7 @@ impl Member<'_> {
         if let Some(seat) = note {
             let noted = change.script(&act, NOTE, &[&mark(&self.of.name, seat)], None).await?;
             if !noted.success() {
-                return Err(Failure::new(Fault::Failed, format!("{}: {act}: {}", self.host, noted.words())));
+                return Err(Failure::on(Fault::Failed, self.host, format!("{act}: {}", noted.words())));
             }
         }
         let options = RunOptions { deadline: Some(self.of.catch_up_timeout), ..RunOptions::default() };
@@ -97,7 +97,7 @@ impl Member<'_> {
         if ran.success() {
             return Ok(true);
         }
-        let what = format!("{}: `{key}` of the guard {} failed: {}", self.host, self.of.name, ran.words());
-        Err(Failure::new(Fault::Failed, what))
+        let what = format!("`{key}` of the guard {} failed: {}", self.of.name, ran.words());
+        Err(Failure::on(Fault::Failed, self.host, what))
     }
 }

@@ -1,6 +1,6 @@
 //! Decides which member may stop, from what all members answered.
 
-use crate::events::{Fault, remaining};
+use crate::events::{Fault, Margin, remaining};
 use crate::modules::guard::OnHost;
 use crate::modules::guard::shutdowns::{Stops, allow};
 use crate::playbook::TaskOrder;
@@ -93,7 +93,7 @@ pub(super) struct Count {
 impl Count {
     /// Counts the members with a vote, or all if none has one. A member that has not said so may have one.
     pub(super) fn of(members: &[Seen], on: Option<&OnHost>, stay: Option<Stay>) -> Self {
-        let has_voters = members.iter().any(|member| member.votes == Some(true));
+        let has_voters = has_voters(members);
         let counted = || members.iter().filter(|member| !has_voters || member.votes != Some(false));
         let stops = |member: &&Seen| on.is_some_and(|on| member.seat.is_among(on));
         let (all, left) = (counted().count(), counted().filter(|member| !stops(member) && member.is_healthy()).count());
@@ -104,6 +104,20 @@ impl Count {
     pub(super) fn is_small(self, stay: Option<Stay>) -> bool {
         stay.is_none() && self.all < 3 && self.own > 0
     }
+}
+
+/// Returns how many members serve while these are stopped, and how many the cluster needs to serve.
+///
+/// Members that vote need their majority, whatever `stay` allows. For others, `stay` may say that fewer are enough, but never that none is.
+pub(super) fn margin(members: &[Seen], on: &OnHost, stay: Option<Stay>) -> Margin {
+    let Count { all, must, left, .. } = Count::of(members, Some(on), stay);
+    let majority = Stay::Majority.of(all);
+    let quorum = if has_voters(members) { majority } else { must.clamp(1, majority) };
+    Margin { left, quorum }
+}
+
+fn has_voters(members: &[Seen]) -> bool {
+    members.iter().any(|member| member.votes == Some(true))
 }
 
 /// Returns what a "no" means with these members, once the run has changed something.
@@ -272,6 +286,24 @@ mod tests {
         }
         assert!(matches!((may("xhh"), may("xshhh")), (Err(No::Needed(_)), Err(No::Needed(_)))));
         assert_eq!(next(&members("hs"), &["a", "b"].map(on), TaskOrder::Play), Some(&on("b")));
+    }
+
+    #[test]
+    fn the_margin_counts_the_voters_that_serve_during_the_stop() {
+        for (states, stay, left, quorum) in [
+            ("hhh", None, 2, 2),
+            ("hh", None, 1, 2),
+            ("h", None, 0, 1),
+            ("hho", None, 1, 2),
+            ("ohh", None, 2, 2),
+            ("bhh", None, 2, 2),
+            ("ddh", None, 1, 2),
+            ("hh", Some(Stay::Count(1)), 1, 2),
+            ("oo", Some(Stay::Count(1)), 1, 1),
+            ("o", Some(Stay::Count(0)), 0, 1),
+        ] {
+            assert_eq!(margin(&members(states), &on("a"), stay), Margin { left, quorum }, "{states} {stay:?}");
+        }
     }
 
     #[test]

@@ -41,8 +41,8 @@ async fn side_by_side<T>(each: Vec<BoxFuture<'_, T>>) -> Vec<T> {
 impl Described {
     pub(super) fn member<'a>(&'a self, fleet: &'a dyn Fleet, host: &'a str) -> Result<Member<'a>, Failure> {
         let of = self.hosts.get(host).ok_or_else(|| {
-            let text = format!("{host}: `quorate_guards` does not name the guard {} for this host", self.name);
-            Failure::new(Fault::Input, text)
+            let what = format!("`quorate_guards` does not name the guard {} for this host", self.name);
+            Failure::on(Fault::Input, host, what)
         })?;
         Ok(Member { fleet, host, unit: "", of })
     }

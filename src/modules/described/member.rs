@@ -59,7 +59,7 @@ impl<'a> Member<'a> {
     /// The failure of a description that does not fit its host.
     pub(super) fn wrong(&self, problem: &Problem) -> Failure {
         let text = problem.clone().masked().with_line();
-        Failure::new(Fault::Input, format!("{}: {text}", self.host))
+        Failure::on(Fault::Input, self.host, text)
     }
 
     /// Returns a text of the description for this member.

@@ -150,7 +150,7 @@ impl AnyTask for Described {
     fn back<'a>(&'a self, request: PermissionRequest<'a>) -> BoxFuture<'a, Result<After, Failure>> {
         Box::pin(async move {
             let Some(on) = request.waiting.first() else { return Ok(After::Back) };
-            self.are_back(&request, on).await
+            self.wait_until_back(&request, on).await
         })
     }
 

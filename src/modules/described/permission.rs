@@ -48,7 +48,7 @@ impl Described {
         Ok((self.ask_all(request.fleet, &own).await?, waiting))
     }
 
-    /// Does the work of `permitted`. `drained` are the members that were prepared for their stop.
+    /// Asks the members until the answer is yes, or certainly no. `drained` collects the members that were prepared for their stop.
     async fn awaited(
         &self,
         request: PermissionRequest<'_>,
@@ -66,38 +66,30 @@ impl Described {
             let (took, members) = (asked.elapsed(), clusters.concat());
             // If a host has members of several clusters, each guard is asked until all of them agree. A member is drained only once for that.
             for on in &waiting {
-                let by_run = |seen: &&Seen| {
-                    seen.seat.is_among(on)
-                        && self.member_of(fleet, seen).is_ok_and(|member| member.health_before_drain(seen).is_some())
-                };
                 if drained.is_empty() {
-                    drained.extend(members.iter().filter(by_run).cloned());
+                    drained.extend(
+                        members.iter().filter(|seen| self.health_before_drain(fleet, seen, on).is_some()).cloned(),
+                    );
                 }
             }
             self.revive_left(fleet, &members, drained, say).await?;
             let prepared = drained.first().and_then(|seen| waiting.iter().find(|on| seen.seat.is_among(on)));
             let on = prepared.or_else(|| judge::next(&members, &waiting, order)).unwrap_or(first);
-            let is_own = |members: &&[Seen]| {
-                members.iter().any(|seen| seen.seat.is_among(on) || (seen.lost.is_some() && seen.seat.host == on.host))
-            };
-            let was_healthy = |seen: &&Seen| {
-                seen.seat.is_among(on)
-                    && self.member_of(fleet, seen).is_ok_and(|member| member.health_before_drain(seen) == Some(true))
-            };
+            let were_healthy = members.iter().filter(|seen| self.health_before_drain(fleet, seen, on) == Some(true));
             let turn = Turn {
-                drained: members.iter().filter(was_healthy).map(|seen| &seen.seat).collect(),
+                drained: were_healthy.map(|seen| &seen.seat).collect(),
                 on,
                 of: self.member(fleet, &on.host)?.of,
-                clusters: clusters.iter().map(Vec::as_slice).filter(is_own).collect(),
+                clusters: clusters.iter().map(Vec::as_slice).filter(|members| includes(members, on)).collect(),
             };
             if turn.clusters.is_empty() {
-                return Ok(turn.choice(true, "there is no member on this host".to_owned()));
+                return Ok(turn.permission("there is no member on this host".to_owned()));
             }
             if !is_complete {
                 let asked = Instant::now();
                 for members in &clusters {
                     if let Some(why) = unless_stopped(fleet, &said, self.misses(fleet, members, say)).await?? {
-                        return Ok(turn.choice(false, why));
+                        return Ok(turn.refusal(why));
                     }
                 }
                 is_complete = clusters.iter().all(|members| members.iter().any(Seen::is_healthy));
@@ -126,7 +118,7 @@ impl Described {
                     let early = &mut history.lock().early;
                     early.retain(|early| early != on);
                     early.extend(turn.is_early(&waiting).then(|| on.clone()));
-                    return Ok(turn.choice(true, reason));
+                    return Ok(turn.permission(reason));
                 }
                 Err(no) => no,
             };
@@ -135,7 +127,7 @@ impl Described {
                 return Err(gave_up(no.reason()));
             }
             if waited >= turn.patience(&no, &history.lock(), &wait) {
-                return Ok(turn.choice(false, turn.last_word(&no)));
+                return Ok(turn.refusal(turn.last_word(&no)));
             }
             if said != no.reason() {
                 no.reason().clone_into(&mut said);
@@ -144,6 +136,14 @@ impl Described {
             }
             unless_stopped(fleet, &said, tokio::time::sleep(PAUSE.max(took))).await?;
         }
+    }
+
+    /// Returns whether a member was healthy until this run drained it; `None` if the run has not drained it, or if it is not among `on`.
+    fn health_before_drain(&self, fleet: &dyn Fleet, seen: &Seen, on: &OnHost) -> Option<bool> {
+        if !seen.seat.is_among(on) {
+            return None;
+        }
+        self.member_of(fleet, seen).ok()?.health_before_drain(seen)
     }
 
     /// Drains the next of the members that are to stop, and returns whether there was one. Otherwise warns of what their stop costs.
@@ -214,4 +214,9 @@ impl Described {
         }
         Ok(())
     }
+}
+
+/// Whether a cluster includes one of the members in `on`, or may, because their host could not be asked.
+fn includes(members: &[Seen], on: &OnHost) -> bool {
+    members.iter().any(|seen| seen.seat.is_among(on) || (seen.lost.is_some() && seen.seat.host == on.host))
 }

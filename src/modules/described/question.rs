@@ -53,7 +53,7 @@ impl Member<'_> {
         }
     }
 
-    fn is_late(&self, who: &str) -> String {
+    fn late_message(&self, who: &str) -> String {
         format!("{who} has not answered within {} s (`ask_timeout`)", self.of.ask_timeout.as_secs())
     }
 
@@ -63,7 +63,7 @@ impl Member<'_> {
         let ran = match probe.run_with(&["/bin/sh", "-c", &line], options).await {
             Ok(ran) => ran,
             Err(RemoteError::Exec(ExecError::Deadline { .. }) | RemoteError::Late { .. }) => {
-                return Ok(Err(self.is_late("the command of `ask`")));
+                return Ok(Err(self.late_message("the command of `ask`")));
             }
             Err(error) => return Ok(Err(error.to_string())),
         };
@@ -126,7 +126,7 @@ impl Member<'_> {
             }
             Err(error) => Err(match error.kind {
                 HttpErrorKind::Refused => format!("nothing answers at {url}"),
-                HttpErrorKind::Timeout => self.is_late(url),
+                HttpErrorKind::Timeout => self.late_message(url),
                 HttpErrorKind::Tls => {
                     format!("{url}: {}; check the name in `url`, `ca_file` and `cert_file`", error.text)
                 }

@@ -100,7 +100,7 @@ impl Seen {
 
     /// A member whose host does not answer.
     pub(super) fn lost(seat: &Seat, failure: Failure) -> Self {
-        let why = failure.msg.lines().next().unwrap_or_default().to_owned();
+        let why = failure.cause.summary().to_string();
         Self { health: Err(why), lost: Some(failure), ..Self::new(seat, seat.first_unit()) }
     }
 
@@ -113,7 +113,7 @@ impl Seen {
         if self.seat.is_shared { format!("{} ({})", self.seat.host, self.unit) } else { self.seat.host.clone() }
     }
 
-    /// Returns the wish to stop only this member.
+    /// Returns the host and the units of only this member.
     pub(super) fn alone(&self) -> OnHost {
         OnHost { host: self.seat.host.clone(), units: self.seat.units.clone() }
     }

@@ -8,6 +8,7 @@ use super::turn::PATIENCE;
 use crate::modules::guard::shutdowns::Stops;
 use crate::modules::guard::whole_host::WholeHost;
 use crate::modules::guard::{Cluster, Member, PermissionRequest};
+use crate::modules::{Failure, Fleet};
 
 impl Described {
     pub(super) async fn status(&self, request: PermissionRequest<'_>) -> Vec<Cluster> {
@@ -15,21 +16,7 @@ impl Described {
         let _marks: Vec<WholeHost> = self.hosts.keys().map(|host| WholeHost::mark(request.fleet, host)).collect();
         let mut found = Vec::new();
         for (name, members) in self.look_at_all(request.fleet, request.known, |_| true).await {
-            // A description that does not fit says nothing about the cluster.
-            let misfit = |seen: &Seen| {
-                self.member(request.fleet, &seen.seat.host)
-                    .and_then(|member| member.has_variables())
-                    .err()
-                    .or(seen.misfit.clone())
-            };
-            let checked = |members: Vec<Seen>| {
-                members
-                    .iter()
-                    .find_map(misfit)
-                    .filter(|_| !members.iter().any(Seen::is_healthy))
-                    .map_or(Ok(members), Err)
-            };
-            let members = match members.and_then(checked) {
+            let members = match members.and_then(|members| self.unless_misfit(request.fleet, members)) {
                 Ok(members) => members,
                 Err(failure) => {
                     found.push(Cluster { name, members: Vec::new(), problem: Some(failure.msg) });
@@ -38,21 +25,37 @@ impl Described {
             };
             let missing = self.misses(request.fleet, &members, request.say).await.ok().flatten();
             let problem = members.is_empty().then(|| self.without_members(request.fleet)).flatten();
-            let row = |seen: &Seen| {
-                let of = self.hosts.get(&seen.seat.host)?;
-                Some(Member {
-                    host: seen.seat.host.clone(),
-                    unit: seen.unit.clone(),
-                    health: seen.health.clone(),
-                    leads: (!of.leader.is_empty() && seen.is_healthy() && seen.votes != Some(false))
-                        .then_some(seen.leads),
-                    may_stop: may_stop(&members, seen, of, missing.as_deref()),
-                    not_asked: seen.lost.is_some(),
-                })
-            };
-            found.push(Cluster { name, members: members.iter().filter_map(row).collect(), problem });
+            let rows = members.iter().filter_map(|seen| self.row(&members, seen, missing.as_deref())).collect();
+            found.push(Cluster { name, members: rows, problem });
         }
         found
+    }
+
+    /// Fails if no member is healthy and the description does not fit a host: then the answers say nothing about the cluster.
+    fn unless_misfit(&self, fleet: &dyn Fleet, members: Vec<Seen>) -> Result<Vec<Seen>, Failure> {
+        if members.iter().any(Seen::is_healthy) {
+            return Ok(members);
+        }
+        for seen in &members {
+            self.member(fleet, &seen.seat.host)?.has_variables()?;
+            if let Some(misfit) = &seen.misfit {
+                return Err(misfit.clone());
+            }
+        }
+        Ok(members)
+    }
+
+    /// Returns the row of one member. `missing` is the reason to refuse stops if the inventory lacks members.
+    fn row(&self, members: &[Seen], seen: &Seen, missing: Option<&str>) -> Option<Member> {
+        let of = self.hosts.get(&seen.seat.host)?;
+        Some(Member {
+            host: seen.seat.host.clone(),
+            unit: seen.unit.clone(),
+            health: seen.health.clone(),
+            leads: (!of.leader.is_empty() && seen.is_healthy() && seen.votes != Some(false)).then_some(seen.leads),
+            may_stop: may_stop(members, seen, of, missing),
+            not_asked: seen.lost.is_some(),
+        })
     }
 }
 

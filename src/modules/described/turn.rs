@@ -7,7 +7,7 @@ use super::description::Description;
 use super::history::History;
 use super::judge::{self, Count, No};
 use super::seen::{Life, Seat, Seen, Unmet};
-use crate::events::{Fault, Verdict};
+use crate::events::{Fault, Margin, Verdict};
 use crate::modules::guard::shutdowns::Stops;
 use crate::modules::guard::{Choice, OnHost};
 
@@ -58,13 +58,20 @@ impl Turn<'_> {
         self.clusters.iter().flat_map(|members| members.iter())
     }
 
-    pub(super) fn choice(&self, may: bool, reason: String) -> Choice {
+    /// Returns the guard's yes, with the numbers of the cluster that has the fewest voters to spare.
+    pub(super) fn permission(&self, reason: String) -> Choice {
+        let margins = self.clusters.iter().map(|members| Some(judge::margin(members, self.on, self.of.stay)));
+        self.choice(Verdict::permission(reason, Margin::narrowest(margins).or(Some(Margin::NO_MEMBER))))
+    }
+
+    /// Returns the guard's no.
+    pub(super) fn refusal(&self, reason: String) -> Choice {
+        self.choice(Verdict { may: false, reason, ..Verdict::default() })
+    }
+
+    fn choice(&self, verdict: Verdict) -> Choice {
         let fault = self.clusters.iter().map(|members| judge::fault(members, self.of.stay)).reduce(Fault::gravest);
-        Choice {
-            host: self.on.host.clone(),
-            verdict: Verdict { may, reason, ..Verdict::default() },
-            fault: fault.unwrap_or(Fault::Failed),
-        }
+        Choice { host: self.on.host.clone(), verdict, fault: fault.unwrap_or(Fault::Failed) }
     }
 
     /// Decides for all clusters. `left` is the number of stops that are still to come. With `mends`, an unhealthy member has had its time to recover.

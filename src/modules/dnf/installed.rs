@@ -92,7 +92,7 @@ pub(super) async fn all(call: &Call<'_>, root: &str) -> Result<BTreeSet<String>,
     let options = RunOptions { cap: Some(16 * 1024 * 1024), ..RunOptions::default() };
     let ran = call.probe.script_with("list the installed packages", ALL, &[root], options).await?;
     if !ran.success() {
-        return Err(Failure::new(Fault::Failed, format!("{}: rpm failed: {}", call.host, ran.words())));
+        return Err(Failure::on(Fault::Failed, call.host, format!("rpm failed: {}", ran.words())));
     }
     Ok(text(&ran.stdout).lines().map(|line| line.replacen("-0:", "-", 1)).collect())
 }
@@ -116,7 +116,7 @@ pub(super) fn planned(printed: &str) -> Vec<String> {
     found
 }
 
-/// The task's wishes for all packages.
+/// What the task asks for all packages.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Goal {
     pub(super) latest: bool,

@@ -37,7 +37,7 @@ pub(super) async fn settle(call: &Call<'_>, path: &RemotePath, wanted: &Wanted) 
             let act = format!("chmod {text} on everything in {path}");
             let ran = change.script(&act, CHMOD, &[path.as_str(), text], None).await?;
             if !ran.success() {
-                return Err(Failure::new(Fault::Failed, format!("{}: {act}: {}", call.host, ran.words())));
+                return Err(Failure::on(Fault::Failed, call.host, format!("{act}: {}", ran.words())));
             }
         }
     }
@@ -49,7 +49,7 @@ async fn symbolic_differs(call: &Call<'_>, path: &RemotePath, wanted: &Wanted) -
     let options = RunOptions { cap: Some(CAP), ..RunOptions::default() };
     let ran = call.probe.script_with(&act, MODES, &[path.as_str()], options).await?;
     if !ran.success() || ran.cut {
-        return Err(Failure::new(Fault::Failed, format!("{}: {act}: {}", call.host, ran.words())));
+        return Err(Failure::on(Fault::Failed, call.host, format!("{act}: {}", ran.words())));
     }
     let text = String::from_utf8_lossy(&ran.stdout);
     Ok(text.lines().any(|line| {

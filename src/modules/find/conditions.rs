@@ -51,39 +51,21 @@ pub(super) struct Conditions {
 
 impl Conditions {
     pub(super) fn of(call: &Call<'_>) -> Result<Self, Failure> {
-        let wrong = |what: String| Failure::new(Fault::Failed, format!("{}: find: {what}", call.host));
-        let patterns = |name: &str| {
-            let given = call.args.get(name).and_then(Value::as_array).into_iter().flatten();
-            let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), ToOwned::to_owned);
-            let given = given.map(text).filter(|text| !text.is_empty());
-            let pattern = |text: String| match call.flag("use_regex") {
-                true => Pattern::new(&format!("^(?:{text})"), Flags::default())
-                    .map(Names::Start)
-                    .map_err(|error| wrong(error.to_string())),
-                false => Ok(Names::Glob(text)),
-            };
-            given.map(pattern).collect::<Result<Vec<_>, _>>()
-        };
-        let amount = |name: &str, units: &[(&str, i64)]| -> Result<Option<i64>, Failure> {
-            let Some(text) = call.text(name).map(str::to_lowercase) else { return Ok(None) };
-            let unit = units.iter().find_map(|(unit, factor)| Some((text.strip_suffix(unit)?, *factor)));
-            let (number, factor) = unit.unwrap_or((text.as_str(), 1));
-            let number = number.parse::<i64>().map_err(|_| wrong(format!("failed to process {name}: `{text}`")))?;
-            Ok(Some(number.saturating_mul(factor)))
-        };
         if call.args.get("limit").and_then(Value::as_i64).is_some_and(|limit| limit <= 0) {
-            return Err(wrong("limit must be greater than 0".to_owned()));
+            return Err(wrong(call, "limit must be greater than 0"));
         }
         let mode = match call.args.get("mode") {
             Some(value) if !value.is_string() => {
-                return Err(wrong("argument 'mode' is not a string; write it in quotes".to_owned()));
+                return Err(wrong(call, "argument 'mode' is not a string; write it in quotes"));
             }
-            Some(value) if value != "" => Mode::from_value(value).map_err(wrong)?.bits(Some(0), Sort::File, None),
+            Some(value) if value != "" => {
+                Mode::from_value(value).map_err(|why| wrong(call, &why))?.bits(Some(0), Sort::File, None)
+            }
             _ => None,
         };
         Ok(Self {
-            patterns: patterns("patterns")?,
-            excludes: patterns("excludes")?,
+            patterns: patterns(call, "patterns")?,
+            excludes: patterns(call, "excludes")?,
             kind: match call.text("file_type") {
                 Some("any") => None,
                 Some("directory") => Some('d'),
@@ -91,13 +73,13 @@ impl Conditions {
                 _ => Some('f'),
             },
             hidden: call.flag("hidden"),
-            age: amount("age", &[("s", 1), ("m", 60), ("h", 3600), ("d", 86_400), ("w", 604_800)])?,
+            age: amount(call, "age", &[("s", 1), ("m", 60), ("h", 3600), ("d", 86_400), ("w", 604_800)])?,
             stamp: match call.text("age_stamp") {
                 Some("atime") => 0,
                 Some("ctime") => 2,
                 _ => 1,
             },
-            size: amount("size", &[("b", 1), ("k", 1 << 10), ("m", 1 << 20), ("g", 1 << 30), ("t", 1 << 40)])?,
+            size: amount(call, "size", &[("b", 1), ("k", 1 << 10), ("m", 1 << 20), ("g", 1 << 30), ("t", 1 << 40)])?,
             mode,
             exact: call.flag("exact_mode"),
         })
@@ -118,4 +100,33 @@ impl Conditions {
             && self.mode.is_none_or(|mode| if self.exact { found.mode == mode } else { found.mode & mode != 0 });
         Ok(fits && (self.patterns.is_empty() || any(&self.patterns, name)?) && !any(&self.excludes, name)?)
     }
+}
+
+/// Returns the patterns of an argument, without empty ones.
+fn patterns(call: &Call<'_>, name: &str) -> Result<Vec<Names>, Failure> {
+    let given = call.args.get(name).and_then(Value::as_array).into_iter().flatten();
+    let texts = given.map(|value| value.as_str().map_or_else(|| value.to_string(), ToOwned::to_owned));
+    texts.filter(|text| !text.is_empty()).map(|text| pattern(call, text)).collect()
+}
+
+fn pattern(call: &Call<'_>, text: String) -> Result<Names, Failure> {
+    if !call.flag("use_regex") {
+        return Ok(Names::Glob(text));
+    }
+    Pattern::new(&format!("^(?:{text})"), Flags::default())
+        .map(Names::Start)
+        .map_err(|error| wrong(call, &error.to_string()))
+}
+
+/// Returns the number in an argument, multiplied by the factor of its unit.
+fn amount(call: &Call<'_>, name: &str, units: &[(&str, i64)]) -> Result<Option<i64>, Failure> {
+    let Some(text) = call.text(name).map(str::to_lowercase) else { return Ok(None) };
+    let unit = units.iter().find_map(|(unit, factor)| Some((text.strip_suffix(unit)?, *factor)));
+    let (number, factor) = unit.unwrap_or((text.as_str(), 1));
+    let number = number.parse::<i64>().map_err(|_| wrong(call, &format!("failed to process {name}: `{text}`")))?;
+    Ok(Some(number.saturating_mul(factor)))
+}
+
+fn wrong(call: &Call<'_>, what: &str) -> Failure {
+    Failure::on(Fault::Failed, call.host, format!("find: {what}"))
 }

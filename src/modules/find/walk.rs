@@ -66,7 +66,7 @@ pub(super) async fn list(
     let args = [root, &depth, if call.flag("follow") { "yes" } else { "" }];
     let options = RunOptions { cap: Some(CAP), deadline: Some(LONGEST), ..RunOptions::default() };
     let ran = call.probe.script_with(&format!("find {folder}"), LIST, &args, options).await?;
-    let wrong = |what: &str| Failure::new(Fault::Failed, format!("{}: find {folder}: {what}", call.host));
+    let wrong = |what: &str| Failure::on(Fault::Failed, call.host, format!("find {folder}: {what}"));
     match ran.rc {
         0 if ran.cut => return Err(wrong("too many files")),
         0 => {}

@@ -136,7 +136,7 @@ impl<'c> OnHost<'c> {
                 }
                 None if is_new => {
                     let what = format!("{} ended before it ran a module", self.interpreter);
-                    return Err(Failure::new(Fault::Failed, format!("{}: {what}", self.name)));
+                    return Err(Failure::on(Fault::Failed, self.name, what));
                 }
                 None => {}
             }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use futures_util::FutureExt as _;
 use futures_util::future::join_all;
 
-use crate::events::{Fault, Verdict};
+use crate::events::{Fault, Margin, Verdict};
 use crate::inventory::{Node, Problem};
 use crate::modules::described::{self, Described, InUnit};
 use crate::modules::{Failure, Fleet};
@@ -20,7 +20,7 @@ use super::{After, AnyTask, Choice, Cluster, Condition, Guard, Guards, OnHost, P
 /// For how long the permission of one guard holds while another one is asked.
 const FRESH: Duration = Duration::from_secs(3);
 /// How often several guards are asked until all of them agree within that time.
-const TRIES: usize = 5;
+const ATTEMPTS: usize = 5;
 
 /// A guard, whoever owns it.
 #[derive(Clone)]
@@ -149,10 +149,9 @@ impl AllGuards {
             let Some(second) = all.iter().find(|other| **other != unit && started.contains(other)) else { continue };
             let (host, state) = (&on.host, fleet.probe(&on.host).await?.unit(&unit).await?);
             if state.is_up() && !stopped.contains(&unit) && !state.get("Names").split(' ').any(|name| name == second) {
-                let text = format!(
-                    "{host}: the member runs in {unit}, so {second} would start it a second time\nnext: stop {unit} first, or use `quorate run restart --limit {host}`"
-                );
-                return Err(Failure::new(Fault::Failed, text));
+                let what = format!("the member runs in {unit}, so {second} would start it a second time");
+                let next = format!("stop {unit} first, or use `quorate run restart --limit {host}`");
+                return Err(Failure::on(Fault::Failed, host, what).with_next(next));
             }
         }
         Ok(())
@@ -191,7 +190,7 @@ impl AllGuards {
             return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
         };
         let Some((name, guard, _)) = self.by_guard(request.fleet, first).into_iter().next() else {
-            return Err(Failure::new(Fault::Bug, format!("{}: no guard knows the members on this host", first.host)));
+            return Err(Failure::on(Fault::Bug, &first.host, "no guard knows the members on this host"));
         };
         let known = self.of_guard(request.fleet, request.known, name);
         let waiting = self.of_guard(request.fleet, request.waiting, name);
@@ -205,8 +204,10 @@ impl AllGuards {
             return Ok(choice);
         }
         // A host with members of several systems needs the permission of each, all at about the same time.
-        for _ in 0..TRIES {
-            let (mut took, mut reasons) = (Vec::new(), Vec::new());
+        for _ in 0..ATTEMPTS {
+            let mut took = Vec::new();
+            let mut reasons = Vec::new();
+            let mut margins = Vec::new();
             for (asked, (name, guard, on)) in parts.iter().enumerate() {
                 let known = self.of_guard(request.fleet, request.known, name);
                 let one = PermissionRequest { waiting: std::slice::from_ref(on), known: &known, ..*request };
@@ -232,11 +233,12 @@ impl AllGuards {
                     let reason = format!("{name}: {}", answer.verdict.reason);
                     return Ok(Choice { verdict: Verdict { may: false, reason, ..Verdict::default() }, ..answer });
                 }
+                margins.push(answer.verdict.margin());
                 reasons.push(format!("{name}: {}", answer.verdict.reason));
             }
             if took.iter().skip(1).sum::<Duration>() < FRESH {
                 return Ok(Choice {
-                    verdict: Verdict { may: true, reason: reasons.join("; "), ..Verdict::default() },
+                    verdict: Verdict::permission(reasons.join("; "), Margin::narrowest(margins)),
                     ..choice
                 });
             }

@@ -79,13 +79,9 @@ impl Unasked {
 
     /// Returns the refusal of something that would stop the member.
     pub(crate) fn refusal(&self, host: &str, what: &str) -> Failure {
-        let text = format!(
-            "{host}: {}, where quorate cannot ask it, and {what} would stop it\n\
-             next: {}; or set `quorate_guard: none` to go on without a guard",
-            self.place(),
-            self.advice()
-        );
-        Failure::new(Fault::Refused, text)
+        let what = format!("{}, where quorate cannot ask it, and {what} would stop it", self.place());
+        let next = format!("{}; or set `quorate_guard: none` to go on without a guard", self.advice());
+        Failure::on(Fault::Refused, host, what).with_next(next)
     }
 }
 

@@ -81,10 +81,10 @@ fn only_what_differs_is_done() {
     let unit = |load: &str, active: &str, file: &str| {
         UnitState::from_show(&format!("LoadState={load}\nActiveState={active}\nUnitFileState={file}\n"))
     };
-    let state = |state| Wish { state: Some(state), ..Wish::default() };
-    let enabled = |enabled| Wish { enabled: Some(enabled), ..Wish::default() };
-    let masked = |masked| Wish { masked: Some(masked), ..Wish::default() };
-    for (unit, wish, expected) in [
+    let state = |state| DesiredUnit { state: Some(state), ..DesiredUnit::default() };
+    let enabled = |enabled| DesiredUnit { enabled: Some(enabled), ..DesiredUnit::default() };
+    let masked = |masked| DesiredUnit { masked: Some(masked), ..DesiredUnit::default() };
+    for (unit, desired, expected) in [
         (unit("loaded", "active", "enabled"), state("started"), vec![]),
         (unit("loaded", "activating", "enabled"), state("started"), vec![]),
         (unit("loaded", "failed", "enabled"), state("started"), vec![Start]),
@@ -103,7 +103,7 @@ fn only_what_differs_is_done() {
         (unit("masked", "inactive", "masked"), masked(false), vec![Unmask]),
         (unit("loaded", "inactive", "disabled"), masked(true), vec![Mask]),
     ] {
-        assert_eq!(steps(&unit, &wish, false), expected, "{unit:?} {wish:?}");
+        assert_eq!(steps(&unit, &desired, false), expected, "{unit:?} {desired:?}");
     }
     // A unit that may be starting because of an earlier attempt is waited for with the same job.
     for (active, expected) in [("activating", vec![Start]), ("active", vec![])] {

@@ -88,7 +88,7 @@ async fn look(work: &Work<'_>, path: &str) -> Result<Key, Failure> {
     let text = String::from_utf8_lossy(&ran.stdout);
     let fields: Vec<&str> = text.split('\0').collect();
     let [private, public, fingerprint, text, ..] = fields.as_slice() else {
-        return Err(Failure::new(Fault::Failed, format!("{}: {path}: {}", work.call.host, ran.words())));
+        return Err(Failure::on(Fault::Failed, work.call.host, format!("{path}: {}", ran.words())));
     };
     let public = !public.is_empty();
     let text = public.then(|| text.trim().to_owned());

@@ -12,7 +12,7 @@ use crate::modules::{Call, Failure};
 const DAY: i64 = 86_400;
 
 /// The account that a task asks for.
-pub(super) struct Wish<'a> {
+pub(super) struct DesiredAccount<'a> {
     call: &'a Call<'a>,
     name: &'a str,
     groups: Option<Vec<&'a str>>,
@@ -20,7 +20,7 @@ pub(super) struct Wish<'a> {
     expires: Option<i64>,
 }
 
-impl<'a> Wish<'a> {
+impl<'a> DesiredAccount<'a> {
     pub(super) fn of(call: &'a Call<'a>) -> Result<Self, Failure> {
         let groups = call.args.get("groups").and_then(Value::as_array);
         let names = |all: &'a Vec<Value>| {
@@ -56,7 +56,7 @@ impl<'a> Wish<'a> {
     fn check_group(&self, found: &Accounts, name: &str) -> Result<(), Failure> {
         match found.group(name) {
             Some(_) => Ok(()),
-            None => Err(Failure::new(Fault::Failed, format!("{}: Group {name} does not exist", self.call.host))),
+            None => Err(Failure::on(Fault::Failed, self.call.host, format!("Group {name} does not exist"))),
         }
     }
 

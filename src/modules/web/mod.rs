@@ -137,8 +137,8 @@ pub(super) async fn page(call: &Call<'_>, url: &str) -> Result<Vec<u8>, Failure>
     match answer.response.status {
         200 => Ok(answer.response.body),
         status => {
-            let msg = format!("{}: {}: the server answered with status {status}", call.host, answer.target.shown);
-            Err(Failure::new(Fault::Failed, msg))
+            let what = format!("{}: the server answered with status {status}", answer.target.shown);
+            Err(Failure::on(Fault::Failed, call.host, what))
         }
     }
 }
