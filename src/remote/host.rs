@@ -47,12 +47,12 @@ pub struct RemoteHost {
 
 /// Why a question to a host, or a change to it, failed.
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.message())]
 pub enum RemoteError {
     /// The command's end was not seen: the connection was lost, or the password failed.
     #[error(transparent)]
     Exec(#[from] ExecError),
     /// The command did not finish within the deadline; it was told to stop, but may still be running.
-    #[error("{host}: {act}: did not finish within {} s; it was told to stop, but may still be running there", deadline.as_secs_f32())]
     Late {
         /// The host.
         host: String,
@@ -62,7 +62,6 @@ pub enum RemoteError {
         deadline: Duration,
     },
     /// sudo refused.
-    #[error("{host}: cannot become {user}: {detail}")]
     Become {
         /// The host.
         host: String,
@@ -72,7 +71,6 @@ pub enum RemoteError {
         detail: String,
     },
     /// The host carried it out, and it failed.
-    #[error("{host}: {act}: {detail}")]
     Failed {
         /// The host.
         host: String,
@@ -82,7 +80,6 @@ pub enum RemoteError {
         detail: String,
     },
     /// The host gave an answer that no healthy host gives.
-    #[error("{host}: {act}: unexpected answer: {detail}")]
     Answer {
         /// The host.
         host: String,
@@ -92,9 +89,6 @@ pub enum RemoteError {
         detail: String,
     },
     /// The run no longer holds the lock that protects this change; the host refused and did nothing.
-    #[error(
-        "{host}: {act}: run {run} no longer holds the lock {lock}: it was broken or taken over, or the host rebooted; nothing more is done here"
-    )]
     Fenced {
         /// The host.
         host: String,
@@ -106,7 +100,6 @@ pub enum RemoteError {
         run: String,
     },
     /// quorate never does such a thing on any host; nothing was sent.
-    #[error("{host}: {act}: refused: {detail}")]
     Refused {
         /// The host.
         host: String,

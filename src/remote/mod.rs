@@ -14,6 +14,7 @@ mod sums;
 #[cfg(test)]
 pub(crate) mod tests;
 mod transaction;
+mod wording;
 
 pub(crate) use change::Gate;
 pub use change::{Attributes, Change, Permit, UnitAction};
