@@ -193,7 +193,7 @@ mod tests {
             host: host.to_owned(),
             task: String::new(),
             status: if fault.is_some() { Status::Unreachable } else { Status::Ok },
-            changed: false,
+            changed: false, cause: None,
             fault,
             result: Map::new(),
             diff: Vec::new(),

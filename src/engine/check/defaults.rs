@@ -8,26 +8,31 @@ use crate::playbook::{Directives, Task};
 
 /// Returns the task with the arguments that it gets by default. Those of inner blocks take precedence.
 pub(crate) fn applied<'t>(task: &'t Task, row: &Row, chain: &[&Directives]) -> Cow<'t, Task> {
-    let meant = |entry: &&Entry| {
-        // The row of Ansible's modules stands for all of them.
-        [row.name, &task.module].contains(&entry.key.as_str()) || row.aliases.contains(&entry.key.as_str())
-    };
-    let defaults: Vec<&Entry> =
-        chain.iter().rev().flat_map(|directives| directives.module_defaults.iter().filter(meant)).collect();
+    let defaults: Vec<&Entry> = chain
+        .iter()
+        .rev()
+        .flat_map(|directives| directives.module_defaults.iter())
+        .filter(|entry| is_for(entry, task, row))
+        .collect();
     if defaults.is_empty() {
         return Cow::Borrowed(task);
     }
     let mut task = task.clone();
     if let NodeValue::Mapping(own) = &mut task.args.value {
         for entry in defaults.iter().filter_map(|module| module.value.as_mapping()).flatten() {
-            let argument = row.argument(&entry.key);
-            let is_set = |known: &Entry| {
-                known.key == entry.key || argument.is_some_and(|argument| argument.is_called(&known.key))
-            };
-            if !own.iter().any(is_set) {
+            if !own.iter().any(|known| is_same_argument(row, known, entry)) {
                 own.push(entry.clone());
             }
         }
     }
     Cow::Owned(task)
+}
+
+fn is_for(entry: &Entry, task: &Task, row: &Row) -> bool {
+    // The row of Ansible's modules is the same for all of them.
+    [row.name, &task.module].contains(&entry.key.as_str()) || row.aliases.contains(&entry.key.as_str())
+}
+
+fn is_same_argument(row: &Row, known: &Entry, entry: &Entry) -> bool {
+    known.key == entry.key || row.argument(&entry.key).is_some_and(|argument| argument.is_called(&known.key))
 }

@@ -6,11 +6,12 @@ use crate::playbook::{Directives, Task};
 
 /// Returns why the task's module cannot run on any host.
 pub(crate) fn no_module(task: &Task) -> Option<Problem> {
-    let refused = || {
-        let why = foreign::refusal(&task.module)?;
-        Some(Problem::new(&task.module_place, format!("`{}` is not supported", task.module)).help(why))
-    };
-    task.missing.clone().or_else(refused)
+    task.missing.clone().or_else(|| unsupported(task))
+}
+
+fn unsupported(task: &Task) -> Option<Problem> {
+    let why = foreign::refusal(&task.module)?;
+    Some(Problem::new(&task.module_place, format!("`{}` is not supported", task.module)).help(why))
 }
 
 /// Whether a condition or a loop may skip the task; `chain` has the directives that apply to it.

@@ -193,12 +193,15 @@ fn filled(run: &Run, mut args: Node, scope: &dyn Scope) -> Node {
 /// that was written, part of which the plain number has lost.
 fn as_numbers_were_written(args: &mut Node, row: &Row, scope: &dyn Scope, late: &SetByTasks) {
     let NodeValue::Mapping(entries) = &mut args.value else { return };
-    let is_text = |entry: &&mut Entry| row.argument(&entry.key).is_some_and(|argument| argument.shape == Shape::Text);
-    for entry in entries.iter_mut().filter(is_text) {
+    for entry in entries.iter_mut().filter(|entry| is_text(row, entry)) {
         if let Some(number) = number_behind(&entry.value, scope, late) {
             entry.value = number;
         }
     }
+}
+
+fn is_text(row: &Row, entry: &Entry) -> bool {
+    row.argument(&entry.key).is_some_and(|argument| argument.shape == Shape::Text)
 }
 
 /// Returns the number that the operator gave a variable, if the template is nothing but that variable's name and no task sets it.

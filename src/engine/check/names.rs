@@ -217,11 +217,7 @@ impl Walk<'_> {
                 self.report(problem.related(&one.place, "used here"));
             }
             // Facts were checked just now.
-            let is_fact = |name: &&String| {
-                names.facts.iter().any(|fact| fact.is_gathered && fact.written == **name)
-                    && !self.defined.known.contains(*name)
-            };
-            needs.extend(names.undeclared.iter().filter(|name| !is_fact(name)).map(|name| {
+            needs.extend(names.undeclared.iter().filter(|name| !self.is_fact(name, &names)).map(|name| {
                 let place = self.run.templates.place_of(name, &text, &place, false);
                 (name.clone(), place)
             }));
@@ -229,6 +225,10 @@ impl Walk<'_> {
         let needs: Needs = needs.into();
         self.needs.insert(key(&node.place), Rc::clone(&needs));
         needs
+    }
+
+    fn is_fact(&self, name: &str, names: &NamesIn) -> bool {
+        names.facts.iter().any(|fact| fact.is_gathered && fact.written == name) && !self.defined.known.contains(name)
     }
 }
 

@@ -25,14 +25,17 @@ fn find(role: &Role, folder: &str, name: &str) -> Option<PathBuf> {
 
 /// Returns what a text becomes if the role has the file that it names. A command line keeps the words behind the name.
 fn found(role: &Role, file: &RoleFile, text: &str) -> Option<String> {
-    let path = |name: &str| Some(find(role, file.folder, name)?.to_string_lossy().into_owned());
     match file.named_by {
         NamedBy::FirstWord => {
             let (name, rest) = first_word(text)?;
-            Some(format!("{}{rest}", shlex::try_quote(&path(&name)?).ok()?))
+            Some(format!("{}{rest}", shlex::try_quote(&path(role, file, &name)?).ok()?))
         }
-        NamedBy::Value | NamedBy::Fields(_) => path(text),
+        NamedBy::Value | NamedBy::Fields(_) => path(role, file, text),
     }
+}
+
+fn path(role: &Role, file: &RoleFile, name: &str) -> Option<String> {
+    Some(find(role, file.folder, name)?.to_string_lossy().into_owned())
 }
 
 /// Replaces the name of a local file in rendered arguments by the path of the role's file.
@@ -42,22 +45,23 @@ pub(crate) fn in_arguments(row: &Row, role: Option<&Role>, args: &mut Map<String
         return;
     }
     for file in row.role_files {
-        let replace = |value: &mut Value| {
-            if let Some(new) = value.as_str().and_then(|text| found(role, file, text)) {
-                *value = Value::from(new);
-            }
-        };
         match (args.get_mut(file.argument), file.named_by) {
             (Some(Value::Object(fields)), NamedBy::Fields(key)) => {
                 let fields = fields.values_mut().filter_map(Value::as_object_mut);
                 fields
                     .filter(|field| !field.contains_key("content"))
                     .filter_map(|field| field.get_mut(key))
-                    .for_each(replace);
+                    .for_each(|value| replace(role, file, value));
             }
-            (Some(value), NamedBy::Value | NamedBy::FirstWord) => replace(value),
+            (Some(value), NamedBy::Value | NamedBy::FirstWord) => replace(role, file, value),
             _ => {}
         }
+    }
+}
+
+fn replace(role: &Role, file: &RoleFile, value: &mut Value) {
+    if let Some(new) = value.as_str().and_then(|text| found(role, file, text)) {
+        *value = Value::from(new);
     }
 }
 

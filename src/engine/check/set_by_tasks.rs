@@ -17,9 +17,12 @@ impl SetByTasks {
     }
 
     pub(crate) fn contains(&self, name: &str) -> bool {
-        let is_gathered = |fact: &str| GATHERED.binary_search(&fact).is_ok();
         name == FACTS || name.strip_prefix("ansible_").is_some_and(is_gathered) || self.0.contains(name)
     }
+}
+
+fn is_gathered(fact: &str) -> bool {
+    GATHERED.binary_search(&fact).is_ok()
 }
 
 /// Returns the names of the facts that the playbook's modules set.

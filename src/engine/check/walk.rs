@@ -52,8 +52,7 @@ pub(crate) fn starts_at(task: &Task, name: &str) -> bool {
 
 /// Returns the action that a `meta` task names.
 pub(crate) fn action(task: &Task) -> &str {
-    let named = |key| task.args.get(key).and_then(crate::inventory::Node::as_str);
-    named(FREE_FORM).or_else(|| named("action")).unwrap_or_default().trim()
+    [FREE_FORM, "action"].into_iter().find_map(|key| task.args.get(key)?.as_str()).unwrap_or_default().trim()
 }
 
 /// Returns the directives that apply inside a block or task: those around it, then its own.

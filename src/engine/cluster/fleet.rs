@@ -3,7 +3,6 @@
 use secrecy::SecretString;
 use serde_json::Value;
 
-use crate::engine::live::connections::failure_of;
 use crate::engine::live::context::Engine;
 use crate::engine::live::escalation;
 use crate::engine::live::hosts::HostState;
@@ -132,7 +131,7 @@ impl<'f> PlayFleet<'f> {
         let place = target.place();
         let connections = &self.engine.connections;
         let session = if patient { connections.session(target).await } else { connections.session_once(target).await };
-        let session = session.map_err(|error| failure_of(&error))?;
+        let session = session.map_err(|error| Failure::from(&error))?;
         let r#become = match self.engine.members.is_root(host).filter(|_| self.as_root) {
             Some(true) if session.login().is_none() => None,
             Some(_) => {

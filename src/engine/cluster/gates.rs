@@ -95,8 +95,8 @@ pub(crate) fn report_unasked(engine: &Engine<'_>, host: &str, what: &str) {
 
 /// Leaves the gates of these hosts, or all gates if no hosts are named.
 pub(crate) async fn leave(engine: &Engine<'_>, hosts: Option<&[String]>) {
-    let leaves = |host: &String, _: &mut _| hosts.is_none_or(|hosts| hosts.contains(host));
-    let gone: Vec<_> = engine.members.state().gates.extract_if(.., leaves).collect();
+    let gone: Vec<_> =
+        engine.members.state().gates.extract_if(.., |host, _| hosts.is_none_or(|hosts| hosts.contains(host))).collect();
     let mut leave: Vec<BoxFuture<'_, ()>> = Vec::new();
     for gate in gone.iter().flat_map(|(_, gates)| gates.values()) {
         leave.push(Box::pin(async move {

@@ -27,11 +27,13 @@ pub(crate) async fn hosts_have_python(engine: &Engine<'_>) -> Result<(), Halt> {
     let needs = need_python(engine);
     let ansible = engine.run.templates.ansible();
     let modules: BTreeSet<&str> = needs.values().map(|need| need.module).collect();
-    let is_plain = |module: &&str| {
+    let mut plain = Vec::new();
+    for module in modules {
         let found = ansible.find(Kind::Module, module, &[], &[]).ok().flatten();
-        found.is_some_and(|found| !found.action)
-    };
-    let plain: Vec<&str> = modules.into_iter().filter(is_plain).collect();
+        if found.is_some_and(|found| !found.action) {
+            plain.push(module);
+        }
+    }
     plain.into_iter().for_each(|module| ansible.prepare(module));
     let mut each: Vec<BoxFuture<'_, Result<(), Failure>>> = Vec::new();
     for (host, need) in &needs {

@@ -272,10 +272,12 @@ fn not_taken(failures: Vec<Failure>) -> Halt {
 /// Returns the name of the lock that a play needs: its guard's, or that of a module in its tasks or handlers.
 fn lock_of(play: &Play, guard: Option<&'static str>) -> Option<&'static str> {
     let mut name = guard;
-    let mut every = |task: &Task| name = name.or(modules::find(&task.module).and_then(|row| row.lock));
-    play.each_task(&mut every);
-    play.handlers.iter().for_each(|handler| every(&handler.task));
-    name
+    play.each_task(&mut |task| name = name.or(lock_of_task(task)));
+    name.or_else(|| play.handlers.iter().find_map(|handler| lock_of_task(&handler.task)))
+}
+
+fn lock_of_task(task: &Task) -> Option<&'static str> {
+    modules::find(&task.module)?.lock
 }
 
 #[cfg(test)]

@@ -94,8 +94,10 @@ impl Connections {
     fn lasting(&self, mut target: Target) -> (Lasting, Target) {
         target.password = target.password.or_else(|| self.login_password.clone());
         let mut hosts = self.hosts.lock();
-        let new = || Lasting::new(Arc::clone(&self.connector), Arc::clone(&self.patience), target.clone());
-        (hosts.entry((target.name.clone(), target.place())).or_insert_with(new).clone(), target)
+        let entry = hosts.entry((target.name.clone(), target.place()));
+        let lasting = entry
+            .or_insert_with(|| Lasting::new(Arc::clone(&self.connector), Arc::clone(&self.patience), target.clone()));
+        (lasting.clone(), target)
     }
 
     /// Returns the checksums of the host's files at that place that the run knows.
@@ -113,9 +115,13 @@ impl Connections {
     /// Closes the host's connections, so that the next task opens a new one.
     pub(crate) async fn forget(&self, host: &str) {
         let from = (host.to_owned(), String::new());
-        let of_host = |((name, _), _): &(&(String, String), &Lasting)| name == host;
-        let all: Vec<Lasting> =
-            self.hosts.lock().range(from..).take_while(of_host).map(|(_, lasting)| lasting.clone()).collect();
+        let all: Vec<Lasting> = self
+            .hosts
+            .lock()
+            .range(from..)
+            .take_while(|((name, _), _)| name == host)
+            .map(|(_, lasting)| lasting.clone())
+            .collect();
         let_go(&all).await;
     }
 
@@ -144,23 +150,6 @@ async fn let_go(all: &[Lasting]) {
     join_all(each).await;
 }
 
-/// Returns the fault that a connection failure means for the run.
-pub(crate) fn fault_of(error: &ConnectError) -> Fault {
-    match error {
-        ConnectError::Unreachable { .. } | ConnectError::NameUnknown { .. } | ConnectError::LoginRefused { .. } => {
-            Fault::Unreachable
-        }
-        ConnectError::HostKey { .. } => Fault::HostKey,
-        ConnectError::Config { .. } => Fault::Input,
-    }
-}
-
-/// Converts a connection failure to a module's failure.
-pub(crate) fn failure_of(error: &ConnectError) -> Failure {
-    let lost = matches!(error, ConnectError::Unreachable { .. });
-    Failure { lost, ..Failure::new(fault_of(error), error.to_string()) }
-}
-
 /// The session of a module that runs on the control machine, where there is no host to contact.
 pub(crate) struct NoSession(pub(crate) String);
 
@@ -186,20 +175,5 @@ impl NoSession {
     fn error(&self) -> ExecError {
         let detail = "this module runs on the control machine and has no session".to_owned();
         ExecError::Local { host: self.0.clone(), detail }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_refused_login_is_not_a_lost_connection() {
-        let (host, detail) = (|| "h1".to_owned(), || "why".to_owned());
-        let silent = failure_of(&ConnectError::Unreachable { host: host(), via: None, detail: detail() });
-        assert_eq!((silent.fault, silent.lost), (Fault::Unreachable, true));
-        let refused =
-            failure_of(&ConnectError::LoginRefused { host: host(), user: "ops".to_owned(), detail: detail() });
-        assert_eq!((refused.fault, refused.lost), (Fault::Unreachable, false));
     }
 }

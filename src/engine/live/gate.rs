@@ -35,4 +35,9 @@ impl Gate {
     pub(crate) fn waits(&self) -> bool {
         self.has_stop() && !self.is_inherited
     }
+
+    /// Whether a stop would certainly wait here now.
+    pub(crate) fn holds(&self) -> bool {
+        !self.last.passing && self.seen.elapsed() < FRESH
+    }
 }

@@ -61,12 +61,12 @@ impl Lasting {
     /// three seconds must not end every attempt to connect over a slow link.
     async fn connected(&self) -> Result<Arc<dyn Session>, ConnectError> {
         let inner = Arc::clone(&self.inner);
-        let gone = |error: tokio::task::JoinError| ConnectError::Unreachable {
+        let ended = tokio::spawn(async move { inner.connect().await }).await;
+        ended.map_err(|error| ConnectError::Unreachable {
             host: self.host.to_string(),
             via: None,
             detail: format!("connecting ended early: {error}"),
-        };
-        tokio::spawn(async move { inner.connect().await }).await.map_err(gone)?
+        })?
     }
 
     /// Whether the host presented a changed or unknown key at the last attempt to connect.

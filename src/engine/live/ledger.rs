@@ -67,16 +67,19 @@ impl Ledger {
     pub(crate) fn update(&mut self, coming: Coming) -> Vec<Pending> {
         if coming.boot != self.boot {
             // A boot starts each timer again.
-            let is_old = |one: &&Pending| {
-                matches!(one.kind, PendingKind::Timer { .. } | PendingKind::At | PendingKind::Cron { .. })
-                    && self.others.iter().any(|old| old.name == one.name)
-            };
-            (self.others, self.abandoned) = (coming.pending.iter().filter(is_old).cloned().collect(), None);
+            (self.others, self.abandoned) =
+                (coming.pending.iter().filter(|one| self.is_old(one)).cloned().collect(), None);
         }
         (self.boot, self.clock) = (coming.boot, coming.clock);
         self.left.retain(|left| coming.pending.iter().any(|one| one.id == left.pending.id));
         let known = self.ids();
         coming.pending.into_iter().filter(|one| !known.contains(&one.id.as_str())).collect()
+    }
+
+    /// Whether a timer or job was there before the run, under the ID of an earlier boot.
+    fn is_old(&self, one: &Pending) -> bool {
+        matches!(one.kind, PendingKind::Timer { .. } | PendingKind::At | PendingKind::Cron { .. })
+            && self.others.iter().any(|old| old.name == one.name)
     }
 
     pub(crate) fn add(&mut self, pending: Pending, shows: Shows) {
@@ -112,14 +115,15 @@ impl Ledger {
 
     /// Returns something that is about to stop a member. A forced stop is only worth waiting for if the member `has_turn`.
     pub(crate) fn stop_soon(&self, has_turn: bool) -> Option<&Pending> {
-        let is_soon = |left: &&Left| {
-            let over = if left.pending.due.is_some() { LATE } else { SOON };
-            let stops = left.shows == Shows::Stop || (left.shows == Shows::Forced && has_turn);
-            stops
-                && !matches!(left.pending.kind, PendingKind::Shutdown { .. } | PendingKind::Cron { .. })
-                && (-over..=SOON).contains(&left.from.duration_since(self.clock))
-        };
-        self.left.iter().find(is_soon).map(|left| &left.pending)
+        self.left.iter().find(|left| self.stops_soon(left, has_turn)).map(|left| &left.pending)
+    }
+
+    fn stops_soon(&self, left: &Left, has_turn: bool) -> bool {
+        let over = if left.pending.due.is_some() { LATE } else { SOON };
+        let stops = left.shows == Shows::Stop || (left.shows == Shows::Forced && has_turn);
+        stops
+            && !matches!(left.pending.kind, PendingKind::Shutdown { .. } | PendingKind::Cron { .. })
+            && (-over..=SOON).contains(&left.from.duration_since(self.clock))
     }
 
     /// Returns what is still to come on a host, whose members are `gated` or not.
@@ -131,19 +135,20 @@ impl Ledger {
         });
         let abandoned =
             self.abandoned.map(|from| ("a command that exceeded its time limit".to_owned(), None, Shows::NoStop, from));
-        let one = |(what, due, shows, from): (String, _, Shows, Timestamp)| {
-            let until = from.checked_add(SOON).ok().filter(|until| *until > self.clock)?;
-            let gated = gated && shows != Shows::Forced;
-            let what = if shows == Shows::NoStop { format!("whatever {what} does") } else { what };
-            (gated || shows != Shows::NoStop).then(|| ToCome {
-                host: host.to_owned(),
-                what,
-                due,
-                gated,
-                gate_until: gated.then_some(until),
+        left.chain(abandoned)
+            .filter_map(|(what, due, shows, from)| {
+                let until = from.checked_add(SOON).ok().filter(|until| *until > self.clock)?;
+                let gated = gated && shows != Shows::Forced;
+                let what = if shows == Shows::NoStop { format!("whatever {what} does") } else { what };
+                (gated || shows != Shows::NoStop).then(|| ToCome {
+                    host: host.to_owned(),
+                    what,
+                    due,
+                    gated,
+                    gate_until: gated.then_some(until),
+                })
             })
-        };
-        left.chain(abandoned).filter_map(one).collect()
+            .collect()
     }
 
     /// Returns until when the host's gates must stay.

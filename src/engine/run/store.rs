@@ -107,8 +107,8 @@ impl Store {
 
     /// Returns the names of the variables that `include_vars` set on the host.
     pub(crate) fn included_names(&self, host: &str) -> Vec<String> {
-        let names = |learned: &Learned| learned.included.iter().map(|entry| entry.key.clone()).collect();
-        self.look(host, |learned| Some(names(learned))).unwrap_or_default()
+        self.look(host, |learned| Some(learned.included.iter().map(|entry| entry.key.clone()).collect()))
+            .unwrap_or_default()
     }
 
     /// Whether `setup` has gathered facts about the host.

@@ -15,21 +15,26 @@ impl Tags {
     /// The checks are in Ansible's order (`playbook/taggable.py` of ansible-core 2.21.5, read 2026-11-23).
     #[must_use]
     pub fn select<S: AsRef<str>>(&self, tags: &[S]) -> bool {
-        let has = |tag: &str| tags.iter().any(|own| own.as_ref() == tag);
-        let asked = |list: &[String], tag: &str| list.iter().any(|one| one == tag);
-        let meets = |list: &[String]| list.iter().any(|one| has(one) || (one == "untagged" && tags.is_empty()));
-        let wanted = self.only.is_empty() && !has("never")
-            || has("always")
-            || (asked(&self.only, "all") && !has("never"))
-            || meets(&self.only)
-            || (asked(&self.only, "tagged") && !tags.is_empty() && !has("never"));
-        let refused = if asked(&self.skip, "all") {
-            !has("always") || asked(&self.skip, "always")
+        let wanted = self.only.is_empty() && !has(tags, "never")
+            || has(tags, "always")
+            || (has(&self.only, "all") && !has(tags, "never"))
+            || meets(tags, &self.only)
+            || (has(&self.only, "tagged") && !tags.is_empty() && !has(tags, "never"));
+        let refused = if has(&self.skip, "all") {
+            !has(tags, "always") || has(&self.skip, "always")
         } else {
-            meets(&self.skip) || (asked(&self.skip, "tagged") && !tags.is_empty())
+            meets(tags, &self.skip) || (has(&self.skip, "tagged") && !tags.is_empty())
         };
         wanted && !refused
     }
+}
+
+fn meets<S: AsRef<str>>(tags: &[S], list: &[String]) -> bool {
+    list.iter().any(|one| has(tags, one) || (one == "untagged" && tags.is_empty()))
+}
+
+fn has<S: AsRef<str>>(tags: &[S], tag: &str) -> bool {
+    tags.iter().any(|own| own.as_ref() == tag)
 }
 
 #[cfg(test)]

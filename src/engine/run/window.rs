@@ -31,25 +31,26 @@ pub(crate) struct Closing {
 /// Says which format is expected.
 pub fn window_end(text: &str, now: &Zoned) -> Result<Timestamp, String> {
     let text = text.trim();
-    let wrong =
-        || format!("`{text}` is not a time: expected 04:00, 2026-11-28 04:00, 2026-11-28T04:00:00+01:00, or +90m");
-    if let Some(long) = text.strip_prefix('+') {
-        let long: SignedDuration = long.trim().parse().map_err(|_| wrong())?;
-        return now.timestamp().checked_add(long).map_err(|_| wrong());
+    read_end(text, now).map_err(|_| {
+        format!("`{text}` is not a time: expected 04:00, 2026-11-28 04:00, 2026-11-28T04:00:00+01:00, or +90m")
+    })
+}
+
+fn read_end(text: &str, now: &Zoned) -> Result<Timestamp, jiff::Error> {
+    if let Some(length) = text.strip_prefix('+') {
+        return now.timestamp().checked_add(length.trim().parse::<SignedDuration>()?);
     }
     if let Ok(time) = Time::strptime("%H:%M", text).or_else(|_| Time::strptime("%H:%M:%S", text)) {
-        let today = now.date().to_datetime(time);
-        let zoned = |day: DateTime| day.to_zoned(now.time_zone().clone()).map_err(|_| wrong());
-        let next = zoned(today)?;
-        let next =
-            if next > *now { next } else { zoned(now.date().tomorrow().map_err(|_| wrong())?.to_datetime(time))? };
-        return Ok(next.timestamp());
+        return next_time(time, now);
     }
-    if let Ok(time) = text.parse::<Timestamp>() {
-        return Ok(time);
-    }
-    let local: DateTime = text.parse().map_err(|_| wrong())?;
-    local.to_zoned(now.time_zone().clone()).map(|zoned| zoned.timestamp()).map_err(|_| wrong())
+    text.parse::<Timestamp>().or_else(|_| now.time_zone().to_timestamp(text.parse::<DateTime>()?))
+}
+
+/// Returns the next occurrence of a time of day.
+fn next_time(time: Time, now: &Zoned) -> Result<Timestamp, jiff::Error> {
+    let zone = now.time_zone();
+    let today = zone.to_timestamp(now.date().to_datetime(time))?;
+    if today > now.timestamp() { Ok(today) } else { zone.to_timestamp(now.date().tomorrow()?.to_datetime(time)) }
 }
 
 /// Returns the end of the window `FROM-TO`, both times of day: of the window that `now` is in, or else of the last one.
@@ -57,17 +58,21 @@ pub fn window_end(text: &str, now: &Zoned) -> Result<Timestamp, String> {
 /// # Errors
 /// Says which format is expected.
 pub fn window_of_day(text: &str, now: &Zoned) -> Result<Timestamp, String> {
-    let wrong = || format!("`{text}` is not a window: expected two times of day, such as 02:00-04:00");
-    let (from, to) = text.split_once('-').ok_or_else(wrong)?;
-    let time = |text: &str| Time::strptime("%H:%M", text.trim()).map_err(|_| wrong());
-    let (from, to) = (time(from)?, time(to)?);
-    let end = window_end(&to.strftime("%H:%M").to_string(), now)?;
+    let end = text.split_once('-').and_then(|(from, to)| read_window(from, to, now).ok());
+    end.ok_or_else(|| format!("`{text}` is not a window: expected two times of day, such as 02:00-04:00"))
+}
+
+fn read_window(from: &str, to: &str, now: &Zoned) -> Result<Timestamp, jiff::Error> {
+    let zone = now.time_zone();
+    let from = Time::strptime("%H:%M", from.trim())?;
+    let to = Time::strptime("%H:%M", to.trim())?;
+    let end = next_time(to, now)?;
     // The window that ends at that time started at the last `FROM` before it.
-    let zoned = |day: Date, time: Time| day.to_datetime(time).to_zoned(now.time_zone().clone()).map_err(|_| wrong());
-    let last_day = end.to_zoned(now.time_zone().clone()).date();
-    let day_before = last_day.yesterday().map_err(|_| wrong())?;
-    let begin = zoned(if from < to { last_day } else { day_before }, from)?;
-    if begin <= *now { Ok(end) } else { Ok(zoned(day_before, to)?.timestamp()) }
+    let last_day = zone.to_datetime(end).date();
+    let day_before = last_day.yesterday()?;
+    let first_day = if from < to { last_day } else { day_before };
+    let start = zone.to_timestamp(first_day.to_datetime(from))?;
+    if start <= now.timestamp() { Ok(end) } else { zone.to_timestamp(day_before.to_datetime(to)) }
 }
 
 impl Closing {
@@ -80,9 +85,8 @@ impl Closing {
     /// Checks that one more turn fits, given the duration of the slowest turn so far.
     pub(crate) fn fits(&self, slowest: Option<Duration>) -> Result<(), Halt> {
         let left = self.at.saturating_duration_since(Instant::now());
-        let halt = |reason: String| Err(Halt::new(Fault::Stopped, reason, self.next));
         if left.is_zero() {
-            return halt(format!("the window closed at {}", self.said));
+            return self.halt(format!("the window closed at {}", self.said));
         }
         let needed = slowest.unwrap_or_default() * MARGIN_IN_HALVES / 2;
         if needed <= left {
@@ -90,10 +94,14 @@ impl Closing {
         }
         let (left, needed) = (left.as_secs_f64(), needed.as_secs_f64());
         let slowest = slowest.unwrap_or_default().as_secs_f64();
-        halt(format!(
+        self.halt(format!(
             "the window closes at {}, in {left:.0} s; the slowest host so far took {slowest:.1} s, so the next may take {needed:.1} s",
             self.said
         ))
+    }
+
+    fn halt(&self, reason: String) -> Result<(), Halt> {
+        Err(Halt::new(Fault::Stopped, reason, self.next))
     }
 }
 

@@ -21,7 +21,7 @@ impl Asker<'_> {
             return Ok(());
         }
         let mut found = self.found(host).await?;
-        let now = Found::on(&self.fleet, host, &self.acting().reach(host).await?).await?;
+        let now = self.search(host).await?;
         for unit in now.units {
             if !found.units.contains(&unit) {
                 found.units.push(unit);

@@ -63,8 +63,8 @@ impl Asker<'_> {
         let guard = self.engine().run.guards().find(guard).filter(|guard| guard.waits_after_turn());
         // A system with modules of its own takes only plays that have all members.
         let Some(guard) = guard.and_then(|guard| guard.any_task()) else { return hosts.to_vec() };
-        let is_other = |host: &String| !hosts.contains(host) && !guard.signs(&self.fleet, host).units.is_empty();
-        if !self.fleet.inventory().iter().any(is_other) {
+        let mut others = self.fleet.inventory().into_iter().filter(|host| !hosts.contains(host));
+        if others.all(|host| guard.signs(&self.fleet, &host).units.is_empty()) {
             return hosts.to_vec();
         }
         let (mut all, say) = (std::collections::BTreeSet::new(), |_: Kind| Ok(()));

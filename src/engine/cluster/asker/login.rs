@@ -47,10 +47,6 @@ impl Asker<'_> {
         if units.is_empty() {
             return Ok(());
         }
-        let refused = |why: String| {
-            let why = format!("the login cannot become root, which a gate needs, and {why}");
-            Err(no_gate(host, &units, &why, "let the login become root, with `-K` if sudo needs a password"))
-        };
         let members = &self.engine().members;
         let key = format!("{host} {} {:?}", probe.host().place(), probe.host().user());
         let known = members.state().rights.get(&key).cloned();
@@ -60,15 +56,15 @@ impl Asker<'_> {
         };
         members.state().rights.insert(key, rights.clone());
         if let Some(what) = &rights.polkit {
-            return refused(format!("polkit lets it {what}"));
+            return refuse(host, &units, format!("polkit lets it {what}"));
         }
         // A cluster's own tools and docker's socket need no root.
         let ends_container = !found.carriers.is_empty() && task.ends(&["etcd"]);
         if (rights.owns_a_unit && task.kills) || (task.forces && !task.shuts_down) || ends_container {
-            return refused("the task may end the member without root".to_owned());
+            return refuse(host, &units, "the task may end the member without root".to_owned());
         }
         if ["sudo -S", "sudo -A", "sudo --stdin", "sudo --askpass"].iter().any(|words| task.mentions(words)) {
-            return refused("the task gives sudo a password".to_owned());
+            return refuse(host, &units, "the task gives sudo a password".to_owned());
         }
         let mut unknown = Vec::new();
         for rule in &rights.sudo {
@@ -85,7 +81,7 @@ impl Asker<'_> {
                 }
             };
             if stops {
-                return refused(format!("sudo lets it run `{rule}`"));
+                return refuse(host, &units, format!("sudo lets it run `{rule}`"));
             }
         }
         if unknown.is_empty() {
@@ -93,10 +89,15 @@ impl Asker<'_> {
         }
         let rules = format!("sudo lets it run {}, which quorate does not know", unknown.join(", "));
         if task.runs("sudo") || unknown.iter().any(|program| task.runs(program)) {
-            return refused(rules);
+            return refuse(host, &units, rules);
         }
         self.engine()
             .warn_once(format!("{host}: tasks run without a gate, since the login cannot become root; {rules}"));
         Ok(())
     }
+}
+
+fn refuse(host: &str, units: &[String], why: String) -> Result<(), Failure> {
+    let why = format!("the login cannot become root, which a gate needs, and {why}");
+    Err(no_gate(host, units, &why, "let the login become root, with `-K` if sudo needs a password"))
 }

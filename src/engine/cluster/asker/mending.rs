@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 
 use crate::engine::live::gate::PAUSE;
 use crate::engine::live::members::GUARD;
-use crate::modules::{After, Fleet as _, OnHost};
+use crate::modules::{After, Condition, Fleet as _, OnHost};
 use crate::transport::BoxFuture;
 
 use super::Asker;
@@ -60,15 +60,8 @@ impl Asker<'_> {
         if !active.contains(&true) {
             return Vec::new();
         }
-        let is_out = |on: &OnHost| {
-            conditions
-                .iter()
-                .filter(|one| one.out.len() < one.members)
-                .flat_map(|one| &one.out)
-                .any(|(host, _)| *host == on.host)
-        };
         let mut broken: Vec<(bool, &OnHost)> =
-            active.into_iter().zip(&known).filter(|(active, on)| !active || is_out(on)).collect();
+            active.into_iter().zip(&known).filter(|(active, on)| !active || is_out(on, &conditions)).collect();
         broken.sort_by_key(|(active, _)| *active);
         broken.into_iter().map(|(_, on)| on.host.clone()).collect()
     }
@@ -82,27 +75,18 @@ impl Asker<'_> {
 
     /// Waits for what the run is doing to broken members, after the guard has said no. Returns whether the answer may be different now.
     pub(crate) async fn wait_for_mending(&self) -> bool {
-        let (engine, members, started) = (self.engine(), &self.engine().members, Instant::now());
-        let is_at_work = |host: &String| {
-            let waits = members.state().waiting.iter().any(|(on, by)| on.host == *host || by == host);
-            !waits && members.single.try_lock().is_ok() && engine.progress(|progress| progress.running.contains(host))
-        };
-        let is_new = |on: &OnHost| !members.state().asked_about.contains(on);
-        let joined = || {
-            let waiting = members.state().may_ask();
-            waiting.into_iter().filter(is_new).map(|on| on.host).collect::<Vec<_>>()
-        };
-        let may_change = members.known().iter().any(|on| is_at_work(&on.host)) || !joined().is_empty();
+        let (members, started) = (&self.engine().members, Instant::now());
+        let may_change = members.known().iter().any(|on| self.is_at_work(&on.host)) || !self.joined().is_empty();
         let mut broken = if may_change { self.broken().await } else { Vec::new() };
         broken.extend(members.state().may_start.iter().map(|on| on.host.clone()));
-        let has_waited = broken.iter().any(is_at_work);
-        while broken.iter().any(is_at_work) {
+        let has_waited = broken.iter().any(|host| self.is_at_work(host));
+        while broken.iter().any(|host| self.is_at_work(host)) {
             if started.elapsed() > LONGEST || members.goes_on().is_err() {
                 return false;
             }
             tokio::time::sleep(PAUSE).await;
         }
-        if has_waited || joined().iter().any(|host| broken.contains(host)) || !members.state().freed.is_empty() {
+        if has_waited || self.joined().iter().any(|host| broken.contains(host)) || !members.state().freed.is_empty() {
             return true;
         }
         let (stopped, mut is_back) = (std::mem::take(&mut members.state().may_start), false);
@@ -111,4 +95,27 @@ impl Asker<'_> {
         }
         is_back
     }
+
+    /// Returns the hosts that have joined the queue since the guard was asked.
+    fn joined(&self) -> Vec<String> {
+        let state = self.engine().members.state();
+        state.may_ask().into_iter().filter(|on| !state.asked_about.contains(on)).map(|on| on.host).collect()
+    }
+
+    /// Whether a task runs on the host that does not wait for other hosts.
+    fn is_at_work(&self, host: &String) -> bool {
+        let engine = self.engine();
+        let members = &engine.members;
+        let waits = members.state().waiting.iter().any(|(on, by)| on.host == *host || by == host);
+        !waits && members.single.try_lock().is_ok() && engine.progress(|progress| progress.running.contains(host))
+    }
+}
+
+/// Whether a member does not serve while others of its cluster do.
+fn is_out(on: &OnHost, conditions: &[Condition]) -> bool {
+    conditions
+        .iter()
+        .filter(|one| one.out.len() < one.members)
+        .flat_map(|one| &one.out)
+        .any(|(host, _)| *host == on.host)
 }

@@ -55,8 +55,11 @@ impl<'a> Asker<'a> {
     /// Returns the members on the host, and queries the host if that was not done yet.
     pub(crate) async fn found(&self, host: &str) -> Result<Found, Failure> {
         let cell = std::sync::Arc::clone(self.engine().members.state().found.entry(host.to_owned()).or_default());
-        let ask = || async { Found::on(&self.fleet, host, &self.acting().reach(host).await?).await };
-        cell.get_or_try_init(ask).await.cloned()
+        cell.get_or_try_init(|| self.search(host)).await.cloned()
+    }
+
+    async fn search(&self, host: &str) -> Result<Found, Failure> {
+        Found::on(&self.fleet, host, &self.acting().reach(host).await?).await
     }
 
     /// Waits until these members are back, or are known to stay stopped.

@@ -21,12 +21,13 @@ impl Members {
 
     /// Returns all members that were found.
     pub(crate) fn known(&self) -> Vec<OnHost> {
-        let state = self.state();
-        let on = |(host, found): (&String, &Arc<tokio::sync::OnceCell<Found>>)| {
-            let units: Vec<String> = found.get()?.asked();
-            (!units.is_empty()).then(|| OnHost { host: host.clone(), units })
-        };
-        let mut known: Vec<OnHost> = state.found.iter().filter_map(on).collect();
+        let mut known = Vec::new();
+        for (host, found) in &self.state().found {
+            let units = found.get().map(Found::asked).unwrap_or_default();
+            if !units.is_empty() {
+                known.push(OnHost { host: host.clone(), units });
+            }
+        }
         known.sort_by(|a, b| a.host.cmp(&b.host));
         known
     }

@@ -21,8 +21,7 @@ impl Members {
     /// Whether a shutdown of the host waits for its turn. One that is only `scheduled` does so if it is a task's.
     pub(crate) fn holds_shutdown(&self, host: &str, scheduled: bool) -> bool {
         let state = self.state();
-        let holds = |gate: &Gate| !gate.last.passing && gate.seen.elapsed() < FRESH;
-        let is_gated = state.gates.get(host).is_some_and(|gates| !gates.is_empty() && gates.values().all(holds));
+        let is_gated = state.gates.get(host).is_some_and(|gates| !gates.is_empty() && gates.values().all(Gate::holds));
         let is_own =
             state.scripts.iter().any(|on| on == host) || state.later.get(host).is_some_and(|of| of.has_shutdown());
         is_gated && !state.open.iter().any(|on| on == host) && (is_own || !scheduled)

@@ -110,8 +110,7 @@ impl State {
     pub(crate) fn may_stop(&self, host: &str, unit: Option<&str>) -> bool {
         let mut allowed =
             self.holders.iter().chain(&self.turn).chain(&self.freed).chain(self.down.iter().map(|down| &down.on));
-        let is_meant = |on: &OnHost| on.host == host && unit.is_none_or(|unit| on.units.iter().any(|one| one == unit));
-        allowed.any(is_meant) || (unit.is_none() && self.unguarded.contains(host))
+        allowed.any(|on| is_meant(on, host, unit)) || (unit.is_none() && self.unguarded.contains(host))
     }
 
     /// Returns the waiting members that the guard may be asked about, one request for each host. While a member is down, only its host may ask, for
@@ -128,6 +127,10 @@ impl State {
         }
         all
     }
+}
+
+fn is_meant(on: &OnHost, host: &str, unit: Option<&str>) -> bool {
+    on.host == host && unit.is_none_or(|unit| on.units.iter().any(|one| one == unit))
 }
 
 /// Keeps a host in one of the state's lists until it is dropped.
@@ -184,8 +187,11 @@ impl Members {
     /// Returns the reason to end the run when a play has ended for a host that has left a member down.
     pub(crate) fn left_down(&self) -> Halt {
         let state = self.state();
-        let one = |Down { on, task, .. }: &Down| format!("{} on {} (task `{task}`)", on.units.join(", "), on.host);
-        let all: Vec<String> = state.down.iter().map(one).collect();
+        let all: Vec<String> = state
+            .down
+            .iter()
+            .map(|Down { on, task, .. }| format!("{} on {} (task `{task}`)", on.units.join(", "), on.host))
+            .collect();
         Halt::new(
             Fault::MemberDown,
             format!("the play ended with a member stopped: {}", all.join("; ")),

@@ -6,7 +6,7 @@ use crate::engine::play::naming::own_name;
 use crate::engine::play::outcome::TaskResult;
 use crate::engine::run::halt::{Break, input};
 use crate::engine::run::scope::HostScope;
-use crate::events::Kind;
+use crate::events::{Changed, Kind};
 use crate::inventory::nearest;
 use crate::modules::arguments::boolean;
 use crate::playbook::{Directives, Handler};
@@ -55,10 +55,11 @@ impl<'b> Batch<'b> {
             return Ok(());
         }
         self.notify(host, names)?;
-        // A handler of a role is shown with the role's name.
-        let succeeded = |name: &String| change.handled.iter().any(|done| done.rsplit(" : ").next() == Some(name));
-        let is_handled = |handler: &usize| self.handler_names.get(*handler).is_some_and(succeeded);
-        let handled: Vec<usize> = names.iter().flat_map(|name| self.handlers_called(name)).filter(is_handled).collect();
+        let handled: Vec<usize> = names
+            .iter()
+            .flat_map(|name| self.handlers_called(name))
+            .filter(|handler| self.handler_names.get(*handler).is_some_and(|name| has_succeeded(change, name)))
+            .collect();
         self.owed.retain(|(handler, owed)| owed != host || !handled.contains(handler));
         if let Some(notified) = self.notified.get_mut(host) {
             notified.retain(|handler| !handled.contains(handler));
@@ -97,16 +98,9 @@ impl<'b> Batch<'b> {
     /// Returns the handler with that name, and all handlers that listen to it. If several have the name, those of the play come before those of its
     /// roles, and a later role's before an earlier one's. The name may begin with that of the role.
     fn handlers_called(&self, name: &str) -> Vec<usize> {
-        let is_called = |(handler, known): (&&Handler, &String)| {
-            let role = handler.around.iter().rev().find_map(|directives| directives.role.as_ref());
-            known == name
-                || role.is_some_and(|role| {
-                    name.strip_prefix(&role.name).and_then(|rest| rest.strip_prefix(" : ")) == Some(known)
-                })
-        };
         let all = self.handlers.iter().zip(&self.handler_names).enumerate();
         let named = all
-            .filter(|(_, pair)| is_called(*pair))
+            .filter(|(_, (handler, known))| is_called(handler, known, name))
             .map(|(index, (handler, _))| (index >= self.play.handlers.len(), handler.list, std::cmp::Reverse(index)));
         let named = named.max().map(|(_, _, std::cmp::Reverse(index))| index);
         let listening = self.handlers.iter().enumerate();
@@ -132,4 +126,17 @@ impl<'b> Batch<'b> {
         let value = self.play.force_handlers.as_ref().and_then(|node| self.hosts().keyword(node).ok());
         value.as_ref().and_then(boolean).unwrap_or(false) || self.engine.run.options.force_handlers
     }
+}
+
+/// Whether a handler has succeeded since a change of the resumed run, which shows it with its role's name.
+fn has_succeeded(change: &Changed, name: &str) -> bool {
+    change.handled.iter().any(|done| done.rsplit(" : ").next() == Some(name))
+}
+
+/// Whether `name` means the handler whose own name is `known`.
+fn is_called(handler: &Handler, known: &str, name: &str) -> bool {
+    let role = handler.around.iter().rev().find_map(|directives| directives.role.as_ref());
+    known == name
+        || role
+            .is_some_and(|role| name.strip_prefix(&role.name).and_then(|rest| rest.strip_prefix(" : ")) == Some(known))
 }

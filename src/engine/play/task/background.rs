@@ -42,11 +42,17 @@ impl PreparedTask<'_> {
         Ok(limit.filter(|limit| !limit.is_zero() && self.engine.permit.is_some()))
     }
 
-    fn in_seconds(&self, scope: &HostScope<'_>, name: &str, node: Option<&Node>) -> Result<Option<Duration>, Failure> {
+    pub(super) fn in_seconds(
+        &self,
+        scope: &HostScope<'_>,
+        name: &str,
+        node: Option<&Node>,
+    ) -> Result<Option<Duration>, Failure> {
         let Some(node) = node else { return Ok(None) };
         let value = scope.render(node)?;
-        let wrong = || Failure::new(Fault::Failed, format!("`{name}` must be a number of seconds, not {value}"));
-        Self::seconds(&value).map(Some).ok_or_else(wrong)
+        let seconds = Self::seconds(&value)
+            .ok_or_else(|| Failure::new(Fault::Failed, format!("`{name}` must be a number of seconds, not {value}")))?;
+        Ok(Some(seconds))
     }
 
     /// Returns how long the playbook waits for the task on this host.

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use crate::engine::check::{role_files, turns};
 use crate::engine::cluster::{gates, locking};
-use crate::engine::live::connections::{NoSession, failure_of};
+use crate::engine::live::connections::NoSession;
 use crate::engine::live::escalation::becomes;
 use crate::engine::run::interrupt::StopRequest;
 use crate::engine::run::reach::resolve;
@@ -325,10 +325,10 @@ impl PreparedTask<'_> {
     async fn session(&self, host: &str, target: Target, attempt: u32) -> Result<Arc<dyn Session>, Failure> {
         let connections = &self.engine.connections;
         if self.strict || attempt > 1 || self.engine.members.is_on(host) {
-            return connections.session(target).await.map_err(|error| failure_of(&error));
+            return connections.session(target).await.map_err(|error| Failure::from(&error));
         }
         let session = connections.session_unless_silent(target).await;
-        session.map_err(|error| Failure { lost: false, ..failure_of(&error) })
+        session.map_err(|error| Failure { lost: false, ..Failure::from(&error) })
     }
 
     /// Returns the merged `environment:` of play, blocks and task; inner values take precedence.

@@ -72,14 +72,7 @@ impl PreparedTask<'_> {
 
     /// Returns the items, or the task's result if there are none to be had.
     fn items(&self, scope: &HostScope<'_>, node: &Node) -> Result<Vec<Value>, Box<TaskResult>> {
-        let failed = |msg: String| {
-            // `when` may skip the task, and then its loop does not matter.
-            Box::new(match self.skipped(scope) {
-                Ok(Some(skipped)) => skipped,
-                _ => TaskResult::failure(Fault::Failed, msg),
-            })
-        };
-        let value = scope.render(node).map_err(|failure| failed(failure.msg))?;
+        let value = scope.render(node).map_err(|failure| self.without_items(scope, failure.msg))?;
         if let Some(lookup) = &self.task.lookup {
             let terms = if let Value::Array(terms) = value { terms } else { vec![value] };
             // Roles keep the files of these modules in folders of their own.
@@ -92,14 +85,23 @@ impl PreparedTask<'_> {
             let options: Map<String, Value> =
                 folder.map(|name| ("_subdir".to_owned(), Value::from(name))).into_iter().collect();
             let found = self.engine.run.templates.lookup(lookup, &terms, &options, scope);
-            return found.map_err(|why| failed(format!("with_{lookup}: {why}")));
+            return found.map_err(|why| self.without_items(scope, format!("with_{lookup}: {why}")));
         }
         match value {
             Value::Array(items) if self.task.with_items => Ok(items.into_iter().flat_map(flat).collect()),
             Value::Array(items) => Ok(items),
             other if self.task.with_items => Ok(flat(other)),
-            other => Err(failed(format!("`loop` must be a list, not {other}"))),
+            other => Err(self.without_items(scope, format!("`loop` must be a list, not {other}"))),
         }
+    }
+
+    /// Returns the result of a task whose items cannot be found.
+    fn without_items(&self, scope: &HostScope<'_>, msg: String) -> Box<TaskResult> {
+        // `when` may skip the task, and then its loop does not matter.
+        Box::new(match self.skipped(scope) {
+            Ok(Some(skipped)) => skipped,
+            _ => TaskResult::failure(Fault::Failed, msg),
+        })
     }
 
     async fn pause(&self, scope: &HostScope<'_>) {

@@ -18,7 +18,7 @@ use crate::engine::check::problems::with_help;
 use crate::engine::check::{defaults, tasks};
 use crate::engine::cluster::fleet::{PlayFleet, PlayHosts};
 use crate::engine::live::context::Engine;
-use crate::engine::run::halt::{Halt, halts};
+use crate::engine::run::halt::{Halt, halts, has_fields};
 use crate::engine::run::nodes::Pick;
 use crate::engine::run::scope::{HostScope, PlayScope};
 use crate::events::{Fault, Kind, Status};
@@ -156,20 +156,15 @@ impl<'t> PreparedTask<'t> {
         let retries = match &self.task.retries {
             Some(node) => {
                 let value = scope.render(node)?;
-                let wrong = || Failure::new(Fault::Failed, format!("`retries` must be a whole number, not {value}"));
-                int(&value).map(|n| u32::try_from(n.max(0)).unwrap_or(u32::MAX)).ok_or_else(wrong)?
+                let Some(number) = int(&value) else {
+                    return Err(Failure::new(Fault::Failed, format!("`retries` must be a whole number, not {value}")));
+                };
+                u32::try_from(number.max(0)).unwrap_or(u32::MAX)
             }
             None if self.task.until.is_empty() => 0,
             None => 3,
         };
-        let delay = match &self.task.delay {
-            Some(node) => {
-                let value = scope.render(node)?;
-                let wrong = || Failure::new(Fault::Failed, format!("`delay` must be a number of seconds, not {value}"));
-                Self::seconds(&value).ok_or_else(wrong)?
-            }
-            None => Duration::from_secs(5),
-        };
+        let delay = self.in_seconds(scope, "delay", self.task.delay.as_ref())?.unwrap_or(Duration::from_secs(5));
         Ok((retries, delay))
     }
 
@@ -215,6 +210,7 @@ impl<'t> PreparedTask<'t> {
             changed: end.changed(),
             fault: end.fault.filter(|_| end.status != Status::Ok),
             result: end.shown(),
+            cause: end.own_cause(host).filter(|cause| !end.hidden && has_fields(cause)).map(Box::new),
             diff: if end.hidden || !diff_wanted { Vec::new() } else { end.diff.clone() },
             delegated_to: end.delegated_to.clone(),
             place: self.task.place.to_string(),

@@ -19,30 +19,32 @@ pub(crate) fn included(
     role: Option<&Role>,
     search: &Search,
 ) -> Result<(Vec<String>, Vec<Entry>), Problem> {
-    let text = |key: &str| arguments.get(key).and_then(Value::as_str);
     let mut entries: Vec<Entry> = Vec::new();
     let mut files = Vec::new();
     let merges = merges(arguments);
-    let mut take = |(path, more): (PathBuf, Vec<Entry>)| {
-        files.push(path.display().to_string());
-        more.into_iter().for_each(|entry| add(&mut entries, entry, merges));
-    };
-    match text("dir") {
+    let names: Vec<String> = match text(arguments, "dir") {
         Some(dir) => {
-            for path in in_folder(dir, arguments, place, role, search)? {
-                take(included_vars(&path.to_string_lossy(), place, role, search)?);
-            }
+            in_folder(dir, arguments, place, role, search)?.iter().map(|path| path.display().to_string()).collect()
         }
         None => {
-            let name = text("file").or_else(|| text(FREE_FORM)).unwrap_or_default();
-            take(included_vars(name.trim(), place, role, search)?);
+            let name = text(arguments, "file").or_else(|| text(arguments, FREE_FORM));
+            vec![name.unwrap_or_default().trim().to_owned()]
         }
+    };
+    for name in names {
+        let (path, more) = included_vars(&name, place, role, search)?;
+        files.push(path.display().to_string());
+        more.into_iter().for_each(|entry| add(&mut entries, entry, merges));
     }
-    if let Some(name) = text("name") {
+    if let Some(name) = text(arguments, "name") {
         let all = Node::new(place, NodeValue::Mapping(entries));
         entries = vec![Entry { key: name.to_owned(), key_place: place.clone(), value: all }];
     }
     Ok((files, entries))
+}
+
+fn text<'a>(arguments: &'a Map<String, Value>, key: &str) -> Option<&'a str> {
+    arguments.get(key).and_then(Value::as_str)
 }
 
 /// Whether mappings are merged with those that are there.
@@ -79,9 +81,8 @@ fn in_folder(
         of_role.into_iter().chain([beside.join("vars").join(dir), beside.join(dir), search.playbook.join(dir)]);
     let folder =
         tried.find(|path| path.is_dir()).ok_or_else(|| Problem::new(place, format!("there is no folder `{dir}`")))?;
-    let list = |key: &str| arguments.get(key).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
-    let ignored: Vec<&str> = list("ignore_files").collect();
-    let own: Vec<&str> = list("extensions").map(|ending| ending.trim_start_matches('.')).collect();
+    let ignored: Vec<&str> = list(arguments, "ignore_files").collect();
+    let own: Vec<&str> = list(arguments, "extensions").map(|ending| ending.trim_start_matches('.')).collect();
     let extensions = if own.is_empty() { EXTENSIONS.to_vec() } else { own };
     let pattern = arguments.get("files_matching").and_then(Value::as_str).map(Regex::new).transpose();
     let pattern = pattern.map_err(|error| Problem::new(place, format!("files_matching: {error}")))?;
@@ -103,6 +104,10 @@ fn in_folder(
         }
     }
     Ok(found)
+}
+
+fn list<'a>(arguments: &'a Map<String, Value>, key: &str) -> impl Iterator<Item = &'a str> {
+    arguments.get(key).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str)
 }
 
 fn below(folder: &Path, depth: i64) -> Vec<PathBuf> {

@@ -162,10 +162,7 @@ impl CallFleet<'_> {
     /// Cancels a shutdown of the next minutes, and returns it. The machine that quorate runs on keeps its own, since quorate cannot wait for that.
     async fn cancel_shutdown(&self, root: &Probe) -> Result<Option<(Pending, Duration)>, Failure> {
         let engine = self.prepared.engine;
-        let is_own = |ledger: &Ledger| {
-            std::fs::read_to_string("/proc/sys/kernel/random/boot_id").is_ok_and(|own| own.trim() == ledger.boot)
-        };
-        let soon = engine.members.ledger(self.on, |ledger| ledger.shutdown_soon().filter(|_| !is_own(ledger)));
+        let soon = engine.members.ledger(self.on, |ledger| ledger.shutdown_soon().filter(|_| !is_this_machine(ledger)));
         if let (Some(_), Some(permit)) = (&soon, &engine.permit) {
             Change::new(root.host().clone(), permit).cancel_shutdown().await?;
         }
@@ -255,9 +252,10 @@ impl CallFleet<'_> {
             let (_, after) = probe.members(&[], &[]).await.map_err(|error| members.halt_for(host, error.into()))?;
             change(before, &after).into_iter().for_each(|what| gates::report_unasked(engine, host, what));
         }
-        let since = || members.state().unasked.iter().skip(self.unasked).cloned().collect::<Vec<_>>();
         let is_watched = apart.is_some() || self.permissions.lock().watched.is_some();
-        let Some((_, what)) = since().into_iter().find(|(on, _)| on == host && is_watched) else { return Ok(()) };
+        let Some((_, what)) = self.unasked_since_start().into_iter().find(|(on, _)| on == host && is_watched) else {
+            return Ok(());
+        };
         let found = asker.found(host).await?;
         let next = match &found.unasked {
             Some(unasked) => unasked.advice(),
@@ -269,10 +267,19 @@ impl CallFleet<'_> {
         let on = OnHost { host: host.to_owned(), units: found.asked() };
         let is_back = on.units.is_empty() || asker.is_back_within(&on, FIRST).await;
         let fault = match is_back {
-            _ if since().iter().any(|(on, _)| on != host) => Fault::QuorumLost,
+            _ if self.unasked_since_start().iter().any(|(on, _)| on != host) => Fault::QuorumLost,
             true => Fault::Failed,
             false => Fault::MemberDown,
         };
         Err(Failure { fault, ..failure })
     }
+
+    /// Returns the stops without permission that were seen during the call, each with its host.
+    fn unasked_since_start(&self) -> Vec<(String, String)> {
+        self.prepared.engine.members.state().unasked.iter().skip(self.unasked).cloned().collect()
+    }
+}
+
+fn is_this_machine(ledger: &Ledger) -> bool {
+    std::fs::read_to_string("/proc/sys/kernel/random/boot_id").is_ok_and(|own| own.trim() == ledger.boot)
 }

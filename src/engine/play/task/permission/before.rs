@@ -274,11 +274,7 @@ impl CallFleet<'_> {
         if effects.forces || effects.kills || (boots && ignores_gates) {
             return Some((all, Why::Ungated));
         }
-        let among = |units: &[String]| OnHost {
-            host: all.host.clone(),
-            units: all.units.iter().filter(|unit| units.contains(unit)).cloned().collect(),
-        };
-        let named = among(&reading.members);
+        let named = among(&all, &reading.members);
         // Several members of one cluster need a turn each, which they get at their gates.
         let is_plain = *stops != Stops::Unknown && asker.one_of_each_cluster(&named).units.len() == named.units.len();
         let mut units = if is_plain || reading.conflicts || engine.permit.is_none() { named.units } else { Vec::new() };
@@ -291,7 +287,7 @@ impl CallFleet<'_> {
         if !effects.is_quiet() {
             units.extend(found.carriers.iter().cloned());
         }
-        Some((among(&units), why)).filter(|(on, _)| !on.units.is_empty())
+        Some((among(&all, &units), why)).filter(|(on, _)| !on.units.is_empty())
     }
 
     /// Waits for the turn of those of these members that run, and opens their gates.
@@ -364,4 +360,9 @@ impl CallFleet<'_> {
         }
         self.prepared.engine.say(Kind::ActPlanned { host: self.on.to_owned(), act })
     }
+}
+
+/// Returns those of a host's members that have one of these units.
+fn among(all: &OnHost, units: &[String]) -> OnHost {
+    OnHost { host: all.host.clone(), units: all.units.iter().filter(|unit| units.contains(unit)).cloned().collect() }
 }
