@@ -87,6 +87,20 @@ impl ClusterView {
         self.hosts.iter().filter(|(_, told)| told.is_err()).map(|(host, _)| host.as_str()).collect()
     }
 
+    /// Returns the member list, preferably that of a member that serves; `None` if no member has answered.
+    pub(crate) fn member_list(&self) -> Option<&[MemberEntry]> {
+        let member = self.hosts.values().flatten().min_by_key(|member| member.read.is_err())?;
+        Some(&member.members)
+    }
+
+    /// Returns how many voters are known to serve, apart from the member on this host.
+    pub(crate) fn voters_serving_without(&self, host: &str) -> usize {
+        let others = self.hosts.iter().filter(|(name, _)| *name != host).flat_map(|(_, answer)| answer);
+        let serving: BTreeSet<u64> = others.filter(|member| member.read.is_ok()).map(|member| member.id).collect();
+        let voters = self.member_list().unwrap_or_default().iter().filter(|entry| !entry.learner);
+        voters.filter(|entry| serving.contains(&entry.id)).count()
+    }
+
     /// Returns the view without `NOSPACE` alarms, only for actions that free space. All other alarms stay.
     #[must_use]
     pub fn past_no_space(mut self) -> Self {

@@ -191,7 +191,7 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
             told.facts.client.send("POST", &format!("{prefix}/cluster/member/add"), &body).await
         }
     };
-    let failed = |what: String| Failure::new(Fault::Failed, format!("{}: add {name}: {what}", told.facts.host()));
+    let failed = |what: String| Failure::on(Fault::Failed, &told.facts.host(), format!("add {name}: {what}"));
     let answer = sent.map_err(|error| failed(format!("{error}; run again: it continues where it stopped")))?;
     if !matches!(answer.status, 200 | 201) {
         let said: String = String::from_utf8_lossy(&answer.body).trim().chars().take(200).collect();
@@ -264,10 +264,9 @@ async fn accept_each_other(call: &Call<'_>, survey: &Survey) -> Result<(), Failu
             _ => true,
         };
         if let Some(why) = certificate.as_ref().and_then(|pem| facts.flags.rejects(Side::Peers, pem)) {
-            return Err(refused(
-                call.host,
-                format!("{host} would reject the new member's certificate: {why}\n{ALLOW}"),
-            ));
+            return Err(
+                refused(call.host, format!("{host} would reject the new member's certificate: {why}")).with_next(ALLOW)
+            );
         }
         if !accepts(&theirs, &certificate) || !accepts(&authority, &shown) {
             let what = format!(
@@ -316,12 +315,14 @@ async fn vote(call: &Call<'_>) -> Result<Outcome, Failure> {
                     if begun.elapsed() >= STARTS && keeps_failing(call).await? {
                         let unit = unit_on(call.fleet, &call.probe, super::unit_of(call)).await?;
                         let text = format!(
-                            "{}: {unit} does not start: see `journalctl -u {unit}` there\nthe cluster runs without {name}\n\
-                             next: correct the cause and run again, or take it off the member list: \
-                             `quorate run etcd-remove -e member={:x}`",
-                            call.host, entry.id
+                            "{unit} does not start: see `journalctl -u {unit}` there\nthe cluster runs without {name}"
                         );
-                        return Err(Failure::new(Fault::Failed, text));
+                        let next = format!(
+                            "correct the cause and run again, or take it off the member list: \
+                             `quorate run etcd-remove -e member={:x}`",
+                            entry.id
+                        );
+                        return Err(Failure::on(Fault::Failed, call.host, text).with_next(next));
                     }
                     "it has not started yet".to_owned()
                 }
@@ -344,8 +345,8 @@ async fn vote(call: &Call<'_>) -> Result<Outcome, Failure> {
             Err(failure) => failure.msg,
         };
         if begun.elapsed() >= CATCHES_UP {
-            let text = format!("{}: {name} did not catch up within {} s: {reason}", call.host, CATCHES_UP.as_secs());
-            return Err(Failure::new(Fault::MemberDown, text));
+            let text = format!("{name} did not catch up within {} s: {reason}", CATCHES_UP.as_secs());
+            return Err(Failure::on(Fault::MemberDown, call.host, text));
         }
         if reason != said {
             said.clone_from(&reason);

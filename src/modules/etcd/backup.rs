@@ -20,6 +20,7 @@ use serde_json::{Map, json};
 
 use crate::etcd::{self, Alarm, Api, MemberView};
 use crate::events::{Fault, Kind};
+use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::row::{Argument, Retry, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Attributes, Change, Probe, RemotePath, RunOptions};
@@ -85,7 +86,7 @@ impl Module for EtcdBackup {
 
 /// Adds to the failure that this run has no backup of the host, for users who rely on a backup of each member.
 fn without_backup(host: &str, failure: Failure) -> Failure {
-    Failure { msg: format!("{}\nthere is no backup of {host} from this run", failure.msg), ..failure }
+    followed_by(failure, &format!("there is no backup of {host} from this run"))
 }
 
 /// Returns why a backup of that member may be unreliable; if it is, no older backup is deleted for it.
@@ -246,9 +247,10 @@ async fn take(
             .script("remove what was left of a backup", LEFT, &[scratch::FOLDER, run, &scratch::unit(run)], None)
             .await?;
         if !ran.success() {
-            return Err(Failure::new(
+            return Err(Failure::on(
                 Fault::Failed,
-                format!("{}: cannot remove what was left of a backup: {}", call.host, ran.words()),
+                call.host,
+                format!("cannot remove what was left of a backup: {}", ran.words()),
             ));
         }
     }
@@ -351,7 +353,7 @@ async fn by_tool(
     let options = RunOptions { deadline: Some(deadline), ..RunOptions::default() };
     let ran = change.run(&argv, options).await?;
     if !ran.success() {
-        return Err(Failure::new(Fault::Failed, format!("{}: etcdctl backup: {}", call.host, ran.words())));
+        return Err(Failure::on(Fault::Failed, call.host, format!("etcdctl backup: {}", ran.words())));
     }
     let sha256 = String::from_utf8_lossy(&ran.stdout).trim().to_owned();
     Ok(Copy { path: scratch.join("copy.tar"), file: "copy.tar", sha256, made_by: "etcdctl backup" })

@@ -38,7 +38,7 @@ impl Module for EtcdCertificates {
             let days = call.args.get("days").and_then(serde_json::Value::as_i64).unwrap_or(30);
             let soon = soon(&found, days);
             if !soon.is_empty() && call.flag("fail") {
-                return Err(Failure::new(Fault::CertificateEnds, format!("{}: {}", call.host, soon.join("\n"))));
+                return Err(Failure::on(Fault::CertificateEnds, call.host, soon.join("\n")));
             }
             for what in soon {
                 (call.say)(Kind::Warning { text: format!("{}: {what}", call.host) })?;

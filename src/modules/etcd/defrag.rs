@@ -6,7 +6,8 @@ use semver::Version;
 use serde_json::{Map, Value, json};
 
 use crate::etcd::{self, Alarm, Api, Behind, MemberView, StoreState, Worth};
-use crate::events::{Fault, Kind};
+use crate::events::{Cause, Fault, Kind};
+use crate::modules::etcd::host::failures::{followed_by, quoted};
 use crate::modules::row::{Argument, NeedsTurn, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::playbook::Variable;
@@ -241,17 +242,17 @@ impl<'c> Turn<'c> {
         let late = match self.facts.client.defragment(self.prefix, patience).await {
             Ok(answer) if answer.status == 200 => None,
             Ok(answer) => {
-                let text = format!("{host}: the member did not defragment: {}", said(&answer));
-                return Err(Failure::new(Fault::Failed, text));
+                let text = format!("the member did not defragment: {}", said(&answer));
+                return Err(Failure::on(Fault::Failed, host, text));
             }
             // The defragmentation continues: etcd does not cancel it when its client disconnects.
             Err(error) if error.lost() => {
                 let text = format!(
-                    "{host}: the connection was lost while the member was defragmenting: {error}\n\
+                    "the connection was lost while the member was defragmenting: {error}\n\
                      the member continues by itself, and answers no requests until it has finished; no other member is \
                      affected; run again when {host} is reachable"
                 );
-                return Err(Failure::new(Fault::OutcomeUnknown, text));
+                return Err(Failure::on(Fault::OutcomeUnknown, host, text));
             }
             Err(error) => Some(format!("no answer after {} s: {error}", begun.elapsed().as_secs())),
         };
@@ -259,14 +260,16 @@ impl<'c> Turn<'c> {
         let election = self.facts.flags.election_timeout();
         let caught_up = catch_up(call, &self.survey, self.version(), election, GATE).await;
         if let Err(failure) = caught_up {
-            return Err(self
-                .down(&late.map_or_else(|| failure.msg.clone(), |late| format!("{}\n{late}", failure.msg)))
-                .await);
+            let failure = match &late {
+                Some(late) => followed_by(failure, late),
+                None => failure,
+            };
+            return Err(self.down(&failure.cause).await);
         }
         let after = self.facts.awaited_view(self.call).await?.store.map(|store| store.db_size).unwrap_or_default();
         if let Some(late) = late.filter(|_| after >= self.store.db_size) {
-            let text = format!("{host}: the member is healthy, but its database is as large as before: {late}");
-            return Err(Failure::new(Fault::Failed, text));
+            let text = format!("the member is healthy, but its database is as large as before: {late}");
+            return Err(Failure::on(Fault::Failed, host, text));
         }
         (call.say)(Kind::MemberDefragmented {
             host: host.to_owned(),
@@ -278,15 +281,16 @@ impl<'c> Turn<'c> {
         Ok(after)
     }
 
-    async fn down(&self, why: &str) -> Failure {
+    async fn down(&self, why: &Cause) -> Failure {
         let view = self.survey.look().await;
         let sound = serving(&view);
         let (host, of, unit) = (self.call.host, view.hosts.len(), &self.facts.unit);
         let text = format!(
-            "{host}: not healthy after the defragmentation: {why}\n{sound} of {of} members answer reads through raft\n\
+            "{sound} of {of} members answer reads through raft\n\
              see `journalctl -u {unit}` on {host}; no later member is touched"
         );
-        Failure::new(fault_by_quorum(sound, of), text)
+        let cause = Cause { host: Some(host.to_owned()), ..quoted("not healthy after the defragmentation: ", why) };
+        followed_by(Failure::of(fault_by_quorum(sound, of), cause), &text)
     }
 
     /// Disarms the `NOSPACE` alarms if every member is below its quota; returns their descriptions.
@@ -324,11 +328,9 @@ impl<'c> Turn<'c> {
     }
 
     fn still_armed(&self, why: &str) -> Failure {
-        let text = format!(
-            "{}: the alarm NOSPACE is still raised: {why}\nuntil it is disarmed, the cluster accepts no writes",
-            self.call.host
-        );
-        Failure::new(Fault::Failed, text)
+        let text =
+            format!("the alarm NOSPACE is still raised: {why}\nuntil it is disarmed, the cluster accepts no writes");
+        Failure::on(Fault::Failed, self.call.host, text)
     }
 
     /// Checks that every member is below its quota: any other member would raise the alarm again with the next write.

@@ -51,7 +51,7 @@ impl Module for EtcdDowngrade {
         Box::pin(async move {
             let to = version_argument(&call)?;
             let survey = survey(call.fleet, super::unit_of(&call), None).await;
-            let view = survey.may_stop(call.host, true).await?;
+            let view = survey.may_stop(call.fleet, call.host, true).await?;
             let members: Vec<&MemberView> = view.hosts.values().flatten().collect();
             if lowered(&view, &to).is_ok() || members.iter().all(|m| minor_of(&m.version.server) <= minor_of(&to)) {
                 return Ok(outcome(false));
@@ -106,7 +106,7 @@ async fn enable(call: &Call<'_>, survey: &Survey, to: &Version, is_next: bool) -
     }
     (call.say)(Kind::ActBegins { host, act })?;
     let enabled = facts.client.downgrade("ENABLE", to).await;
-    enabled.map_err(|error| Failure::new(Fault::Failed, format!("{}: downgrade: {error}", call.host)))
+    enabled.map_err(|error| Failure::on(Fault::Failed, call.host, format!("downgrade: {error}")))
 }
 
 async fn wait(call: &Call<'_>, survey: &Survey, to: &Version) -> Result<(), Failure> {
@@ -115,15 +115,14 @@ async fn wait(call: &Call<'_>, survey: &Survey, to: &Version) -> Result<(), Fail
         let Err(reason) = lowered(&survey.look().await, to) else { return Ok(()) };
         if begun.elapsed() >= LOWERED {
             let text = format!(
-                "{}: the downgrade to {}.{} was started, but after {} s {reason}\n\
+                "the downgrade to {}.{} was started, but after {} s {reason}\n\
                  every member still runs its old version; run again to continue, or cancel it with `etcdctl downgrade \
                  cancel`",
-                call.host,
                 to.major,
                 to.minor,
                 LOWERED.as_secs()
             );
-            return Err(Failure::new(Fault::Failed, text));
+            return Err(Failure::on(Fault::Failed, call.host, text));
         }
         tokio::time::sleep(PAUSE).await;
     }

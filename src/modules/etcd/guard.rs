@@ -5,9 +5,10 @@ mod clusters;
 mod gate_rule;
 mod mending;
 mod shared_lock;
+mod verdict;
 
-use crate::etcd::{self, Alarm, ClusterView, Rank};
-use crate::events::{Fault, Kind, Verdict, remaining};
+use crate::etcd::{self, Alarm, Rank};
+use crate::events::{Fault, Kind};
 use crate::modules::arguments::boolean;
 use crate::modules::guard::shutdowns::warn;
 use crate::modules::guard::waits::unless_stopped;
@@ -125,20 +126,11 @@ async fn look(
     let (verdict, may_pass) = match survey.verdict(&view, host, accept_downtime, ask.remaining.len(), None).await {
         Ok(later) => {
             warn(ask.fleet, later, ask.say)?;
-            (Verdict { may: true, reason: leave(&view, host, rank), ..Verdict::default() }, false)
+            (verdict::of(&view, host, true, verdict::permission_reason(&view, host, rank)), false)
         }
-        Err(reason) => (Verdict { may: false, reason: reason.with_remedy(), ..Verdict::default() }, reason.may_pass()),
+        Err(reason) => (verdict::of(&view, host, false, reason.with_remedy()), reason.may_pass()),
     };
     Ok((Choice { host: host.to_owned(), verdict, fault }, patience.is_over(&view, may_pass)))
-}
-
-pub(super) fn leave(view: &ClusterView, host: &str, rank: Rank) -> String {
-    let voters = view.hosts.len();
-    let leads = rank == Rank::Leader
-        || view.hosts.get(host).is_some_and(|told| told.as_ref().is_ok_and(|m| m.leader == Some(m.id)));
-    let role = if leads { "the leader" } else { "a follower" };
-    let remaining = remaining(voters.saturating_sub(1), etcd::quorum(voters));
-    format!("{role}; {voters} of {voters} healthy, {remaining}")
 }
 
 #[cfg(test)]

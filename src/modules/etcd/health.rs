@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use serde_json::{Map, json};
 
 use crate::etcd::{ClusterVersion, ClusterView, MemberView, may_stop, minor_of, since};
-use crate::events::{Fault, Kind};
+use crate::events::{Cause, Fault, Kind};
+use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::row::{Argument, CheckMode, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome};
 use crate::transport::BoxFuture;
@@ -72,7 +73,7 @@ impl Module for EtcdHealth {
                 let reason = match verdict(view, call.host, goal).and_then(|()| ended(view, goal.filter(|_| down))) {
                     Ok(()) => {
                         if let (Some(goal), true) = (goal, call.change.is_some()) {
-                            same_data(&survey).await.map_err(|reason| differ(&reason))?.say(&call)?;
+                            same_data(&survey).await.map_err(differ)?.say(&call)?;
                             upgraded(&call, view, goal)?;
                         }
                         return Ok(outcome(view));
@@ -155,12 +156,10 @@ fn storage(host: &str, member: &MemberView, goal: (u64, u64)) -> Result<(), Stri
     }
 }
 
-fn differ(reason: &str) -> Failure {
-    let text = format!(
-        "{reason}\nevery member runs the new version and answers; compare their data (`etcdctl endpoint hashkv`) \
-         before you change anything else"
-    );
-    Failure::new(Fault::ForwardOnly, text)
+fn differ(cause: Cause) -> Failure {
+    let text = "every member runs the new version and answers; compare their data (`etcdctl endpoint hashkv`) \
+         before you change anything else";
+    followed_by(Failure::of(Fault::ForwardOnly, cause), text)
 }
 
 /// Checks that a downgrade to that minor is complete: every member runs it, and etcd has left its downgrade mode, some 5 s later (etcd v3.6.14
@@ -233,11 +232,10 @@ fn outcome(view: &ClusterView) -> Outcome {
 fn unfinished(lost: Failure, goal: Option<(u64, u64)>) -> Failure {
     let Some((major, minor)) = goal.filter(|_| lost.fault == Fault::Unreachable) else { return lost };
     let text = format!(
-        "{}\nso it is unknown whether the cluster version has risen to {major}.{minor}\n\
-         forward only: run the playbook again when that host is reachable; do not put an old binary back",
-        lost.msg
+        "so it is unknown whether the cluster version has risen to {major}.{minor}\n\
+         forward only: run the playbook again when that host is reachable; do not put an old binary back"
     );
-    Failure::new(Fault::ForwardOnly, text)
+    followed_by(Failure::of(Fault::ForwardOnly, *lost.cause), &text)
 }
 
 fn too_late(look: &Look, goal: Option<(u64, u64)>, reason: &str, (limit, fault): (Duration, Fault)) -> Failure {

@@ -4,6 +4,7 @@ pub(crate) mod certificates;
 pub(crate) mod config_file;
 pub(crate) mod data;
 pub(crate) mod facts;
+pub(crate) mod failures;
 pub(crate) mod installed;
 pub(crate) mod issued;
 pub(crate) mod launch;

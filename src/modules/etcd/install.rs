@@ -243,7 +243,7 @@ async fn put(
     };
     let made = change.script("create the user etcd", ACCOUNT, &[USER, data], None).await?;
     if !made.success() {
-        return Err(Failure::new(Fault::Failed, format!("{}: create the user {USER}: {}", call.host, made.words())));
+        return Err(Failure::on(Fault::Failed, call.host, format!("create the user {USER}: {}", made.words())));
     }
     let folder = RemotePath::from_absolute(data);
     let folder =

@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::etcd::{self, Api, ENABLE_V2, First, MemberView, Rules, Step, WayBack};
 use crate::events::{Fault, Kind, PathStep};
+use crate::modules::etcd::host::failures::combined;
 use crate::modules::row::{Argument, CheckMode, Row, Shape, joined};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::transport::BoxFuture;
@@ -255,7 +256,7 @@ async fn snapshots(call: &Call<'_>, survey: &Survey, rules: &Rules, steps: &[Ste
     let Some(first) = steps.first().filter(|_| steps.iter().any(|step| step.then.contains(&First::Snapshot))) else {
         return Ok(());
     };
-    let mut faults: Vec<String> = Vec::new();
+    let mut faults: Vec<Failure> = Vec::new();
     for (host, facts) in &survey.facts {
         let Ok(facts) = facts else { continue };
         let probe = call.fleet.probe(host).await?;
@@ -264,11 +265,11 @@ async fn snapshots(call: &Call<'_>, survey: &Survey, rules: &Rules, steps: &[Ste
             Err(failure) => Err(failure),
         };
         match judged {
-            Err(failure) if failure.fault == Fault::Refused => faults.push(failure.msg),
+            Err(failure) if failure.fault == Fault::Refused => faults.push(Failure::of(Fault::Refused, *failure.cause)),
             other => other?,
         }
     }
-    if faults.is_empty() { Ok(()) } else { Err(Failure::new(Fault::Refused, faults.join("\n"))) }
+    combined(faults).map_or(Ok(()), Err)
 }
 
 /// Checks the options that a release on the path does not take, on all hosts; if files are swapped with the program, their options are checked
@@ -277,7 +278,7 @@ async fn options(call: &Call<'_>, survey: &Survey, rules: &Rules, steps: &[Step]
     if has_files(call) {
         return Ok(());
     }
-    let mut faults: Vec<String> = Vec::new();
+    let mut faults: Vec<Failure> = Vec::new();
     for (host, facts) in &survey.facts {
         let Ok(facts) = facts else { continue };
         let next = next_flags(&call.fleet.probe(host).await?, facts).await?;
@@ -289,26 +290,26 @@ async fn options(call: &Call<'_>, survey: &Survey, rules: &Rules, steps: &[Step]
             (call.say)(Kind::Warning { text })?;
         }
         let lacks = steps.iter().find_map(|step| next.lacks_arch(&facts.machine, &step.to));
-        faults.extend(lacks.map(|fault| format!("{host}: {fault}")));
+        faults.extend(lacks.map(|fault| refused(host, fault)));
         if call.flag("rewrite_options") {
             let against = walk(&call.fleet.probe(host).await?, facts, rules, steps).await?;
-            faults.extend(against.into_iter().map(|fault| format!("{host}: {fault}")));
+            faults.extend(against.into_iter().map(|fault| refused(host, fault)));
             continue;
         }
         let mut told: BTreeSet<String> = BTreeSet::new();
         for step in steps {
             if step.keep_v2 && lacks_v2(facts, &step.to) && told.insert(ENABLE_V2.0.to_owned()) {
                 let (name, value) = ENABLE_V2;
-                faults.push(format!("{host}: `{name}={value}` must be set to keep the v2 API in {}", step.to));
+                faults.push(refused(host, format!("`{name}={value}` must be set to keep the v2 API in {}", step.to)));
             }
             for fault in next_start::faults(&facts.flags, &next, rules, (Some(&step.from), &step.to)) {
                 if told.insert(fault.subject().to_owned()) {
-                    faults.push(format!("{host}: {fault}"));
+                    faults.push(refused(host, fault));
                 }
             }
         }
     }
-    if faults.is_empty() { Ok(()) } else { Err(Failure::new(Fault::Refused, faults.join("\n"))) }
+    combined(faults).map_or(Ok(()), Err)
 }
 
 /// Handles a path that leads past the end of the v2 API: refuses it, stops before that, or adds what happens to the keys.

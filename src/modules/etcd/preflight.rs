@@ -248,14 +248,15 @@ async fn whole_cluster(call: &Call<'_>, survey: &Survey, target: &Version) -> Re
         return Err(failure.clone());
     }
     let accept = call.flag("accept_downtime");
-    let mut view = survey.may_stop(call.host, accept).await?;
+    let mut view = survey.may_stop(call.fleet, call.host, accept).await?;
     let mut patience = Patience::new();
     while let Some(what) = unsettled(&view, target).filter(|_| !call.flag("downgrade")) {
         if patience.is_over(&view, true) {
-            return Err(refused(call.host, what));
+            let next = "find out why the leader cannot query every member's version (peer URLs, certificates, its log), then run again";
+            return Err(refused(call.host, what).with_next(next));
         }
         tokio::time::sleep(PAUSE).await;
-        view = survey.may_stop(call.host, accept).await?;
+        view = survey.may_stop(call.fleet, call.host, accept).await?;
     }
     let members: Vec<&MemberView> = view.hosts.values().flatten().collect();
     let others = members.iter().map(|m| &m.version.server).filter(|version| *version != target);
@@ -298,8 +299,7 @@ fn unsettled(view: &ClusterView, target: &Version) -> Option<String> {
     let member = members.iter().find(lags).filter(|_| lowest < minor_of(target))?;
     let found = cluster_text(&member.version.cluster).unwrap_or_else(|| "none".to_owned());
     Some(format!(
-        "the cluster version is still behind the members: the previous hop has not finished\nexpected {}.{}.0, which all members run, or later\nfound    {found}\n\
-         next: find out why the leader cannot query every member's version (peer URLs, certificates, its log), then run again",
+        "the cluster version is still behind the members: the previous hop has not finished\nexpected {}.{}.0, which all members run, or later\nfound    {found}",
         lowest.0, lowest.1
     ))
 }

@@ -117,8 +117,8 @@ impl<'c> Work<'c> {
     }
 
     fn failed(&self, what: impl std::fmt::Display) -> Failure {
-        let text = format!("{}: {what}\nno member was stopped for this; run the playbook again", self.host());
-        Failure::new(Fault::Failed, text)
+        let text = format!("{what}\nno member was stopped for this; run the playbook again");
+        Failure::on(Fault::Failed, self.host(), text)
     }
 
     /// Meets the requirement if it is not met yet; returns whether anything had to be done.

@@ -183,8 +183,8 @@ async fn drop_member(call: &Call<'_>, facts: &Facts, id: u64) -> Result<(), Fail
         Ok(answer) if matches!(answer.status, 200 | 204 | 410) => Ok(()),
         Ok(answer) => {
             let said: String = String::from_utf8_lossy(&answer.body).trim().chars().take(200).collect();
-            let text = format!("{}: the cluster refused the change: status {} `{said}`", facts.host(), answer.status);
-            Err(Failure::new(Fault::Failed, text))
+            let text = format!("the cluster refused the change: status {} `{said}`", answer.status);
+            Err(Failure::on(Fault::Failed, &facts.host(), text))
         }
         // The request may have arrived: whether the member is gone is looked at next.
         Err(error) => {
@@ -213,10 +213,10 @@ async fn settled(call: &Call<'_>, survey: &Survey, removal: &Removal) -> Result<
         if begun.elapsed() >= SETTLES {
             let (host, seconds) = (call.host, SETTLES.as_secs());
             let text = format!(
-                "{host}: {} was to be removed, but after {seconds} s {reason}\nrun again: it continues where it stopped",
+                "{} was to be removed, but after {seconds} s {reason}\nrun again: it continues where it stopped",
                 removal.member.name
             );
-            return Err(Failure::new(Fault::MemberDown, text));
+            return Err(Failure::on(Fault::MemberDown, host, text));
         }
         tokio::time::sleep(PAUSE).await;
     }

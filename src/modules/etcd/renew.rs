@@ -185,8 +185,8 @@ async fn look(call: &Call<'_>, round: Round, folder: &Path) -> Result<Found, Fai
 async fn names_are_allowed(call: &Call<'_>, found: &Found) -> Result<(), Failure> {
     for facts in joint_survey(call.fleet, super::unit_of(call)).await.facts.values().flatten() {
         if let Some((slot, why)) = found.slots.iter().find_map(|slot| Some((slot, slot.rejected_by(&facts.flags)?))) {
-            let what = format!("{} would reject the new certificate for {}: {why}\n{ALLOW}", facts.host(), slot.path);
-            return Err(refused(call.host, what));
+            let what = format!("{} would reject the new certificate for {}: {why}", facts.host(), slot.path);
+            return Err(refused(call.host, what).with_next(ALLOW));
         }
     }
     Ok(())
@@ -212,10 +212,9 @@ async fn others_agree(call: &Call<'_>, found: &Found, round: Round, folder: &Pat
                     true => "renew the certificates first, without `round`",
                     false => "start with `-e round=trust`",
                 };
-                let what = format!(
-                    "{host} still uses a certificate of the old authority, and the others would reject it\nnext: {next}"
-                );
-                return Err(refused(call.host, what));
+                let what =
+                    format!("{host} still uses a certificate of the old authority, and the others would reject it");
+                return Err(refused(call.host, what).with_next(next));
             }
             continue;
         }
@@ -224,11 +223,9 @@ async fn others_agree(call: &Call<'_>, found: &Found, round: Round, folder: &Pat
         if shown.is_some_and(|shown| !Tls::takes_client(trusted.text().as_bytes(), shown.as_bytes()))
             || !unread.is_empty()
         {
-            let what = format!(
-                "{host} does not trust the authority of the new certificate yet\n\
-                 next: run this with `-e round=trust` first, and give clients the new authority's certificate too"
-            );
-            return Err(refused(call.host, what));
+            let what = format!("{host} does not trust the authority of the new certificate yet");
+            let next = "run this with `-e round=trust` first, and give clients the new authority's certificate too";
+            return Err(refused(call.host, what).with_next(next));
         }
     }
     Ok(())
@@ -250,7 +247,7 @@ async fn put(call: &Call<'_>, change: &Change, slots: &[&Slot]) -> Result<(), Fa
     for (name, text) in [("keep the old files", KEEP), ("replace the files", MOVE)] {
         let ran = change.script(name, text, &moves, None).await?;
         if !ran.success() {
-            return Err(Failure::new(crate::events::Fault::Failed, format!("{}: {name}: {}", call.host, ran.words())));
+            return Err(Failure::on(crate::events::Fault::Failed, call.host, format!("{name}: {}", ran.words())));
         }
     }
     Ok(())

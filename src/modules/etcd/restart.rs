@@ -7,6 +7,7 @@ use serde_json::json;
 
 use crate::etcd::{Rules, WayBack};
 use crate::events::{Fault, Kind};
+use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::row::{Argument, NeedsTurn, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Change, SURROUNDINGS, UnitAction};
@@ -189,24 +190,24 @@ async fn reread(call: &Call<'_>, change: &Change, facts: &Facts, version: &Versi
     (call.say)(Kind::ActBegins { host: call.host.to_owned(), act })?;
     change.unit(&facts.unit, UnitAction::DaemonReload, false).await?;
     let facts = Facts::gather(call.fleet, &call.probe, &facts.unit).await?;
-    // The change has been made by now, so "refused before any change" would not be true.
-    let changed = |what: &str| {
-        let text = format!(
-            "{what}\nnothing was stopped, but systemd has read the change: revert it before this member restarts"
-        );
-        Failure::new(Fault::Failed, text)
-    };
-    preflight::by_order(call.host, &facts.unit, &facts.state).map_err(|failure| changed(&failure.msg))?;
-    same_member(call, &facts, version).await.map_err(|failure| changed(&failure.msg))?;
+
+    preflight::by_order(call.host, &facts.unit, &facts.state).map_err(after_reload)?;
+    same_member(call, &facts, version).await.map_err(after_reload)?;
     let after = settings(call, &facts).await?;
     let other: Vec<&str> = after.lines().filter(|line| !before.lines().any(|old| old == *line)).collect();
     if other.is_empty() && before.lines().count() == after.lines().count() {
         return Ok(facts);
     }
-    let (host, unit, other) = (call.host, &facts.unit, other.join("\n"));
-    Err(changed(&format!(
-        "{host}: {unit}: the user that etcd runs as and the files that it sees must not change\n{other}"
-    )))
+    let unit = &facts.unit;
+    let other = other.join("\n");
+    let what = format!("{unit}: the user that etcd runs as and the files that it sees must not change\n{other}");
+    Err(after_reload(Failure::on(Fault::Failed, call.host, what)))
+}
+
+/// Returns the failure of a check after systemd has read a change: "refused before any change" would not be true.
+fn after_reload(failure: Failure) -> Failure {
+    let state = "nothing was stopped, but systemd has read the change: revert it before this member restarts";
+    followed_by(Failure::of(Fault::Failed, *failure.cause), state)
 }
 
 async fn settings(call: &Call<'_>, facts: &Facts) -> Result<String, Failure> {

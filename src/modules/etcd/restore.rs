@@ -27,7 +27,8 @@ use serde_json::{Map, json};
 
 use super::backup::store;
 use super::{LOCK, RELEASES, UNIT};
-use crate::events::{Fault, Kind};
+use crate::events::{Cause, Fault, Kind};
+use crate::modules::etcd::host::failures::{followed_by, quoted};
 use crate::modules::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::transport::BoxFuture;
@@ -193,11 +194,15 @@ impl Restore<'_> {
     fn fell(&self, failure: Failure, aside: &str) -> Failure {
         let old = if aside.is_empty() { String::new() } else { format!("its old data is in {aside}; ") };
         let host = self.host();
-        let msg = format!("{}\n{old}to retry, stop etcd on all hosts and run the playbook again", failure.msg);
-        Failure { msg: if msg.starts_with(host) { msg } else { format!("{host}: {msg}") }, ..failure }
+        let failure = failure.amended(|cause| {
+            if cause.host.as_deref() != Some(host) {
+                *cause = Cause { host: Some(host.to_owned()), ..quoted("", cause) };
+            }
+        });
+        followed_by(failure, &format!("{old}to retry, stop etcd on all hosts and run the playbook again"))
     }
 }
 
 fn failed(host: &str, what: impl std::fmt::Display) -> Failure {
-    Failure::new(Fault::Failed, format!("{host}: {what}"))
+    Failure::on(Fault::Failed, host, what.to_string())
 }

@@ -37,18 +37,15 @@ async fn carry(probe: &Probe, copy: &Copy, partial: &Path) -> Result<u64, Failur
     };
     let host = probe.name();
     let Some(stat) = probe.stat(&copy.path, true).await? else {
-        return Err(Failure::new(
-            Fault::Failed,
-            format!("{host}: the backup has disappeared: there is no {}", copy.path),
-        ));
+        return Err(Failure::on(Fault::Failed, host, format!("the backup has disappeared: there is no {}", copy.path)));
     };
     let file = fresh().map_err(|e| disk(partial, &e))?;
     let durable = file.try_clone().map_err(|e| disk(partial, &e))?;
     let came = probe.download(&copy.path, stat.size, tokio::fs::File::from_std(file)).await?;
     if came != copy.sha256 {
         let hashed = &copy.sha256;
-        let text = format!("{host}: the backup did not arrive intact\nexpected {hashed}\nfound    {came}");
-        return Err(Failure::new(Fault::Failed, text));
+        let text = format!("the backup did not arrive intact\nexpected {hashed}\nfound    {came}");
+        return Err(Failure::on(Fault::Failed, host, text));
     }
     durable.sync_all().map_err(|e| disk(partial, &e))?;
     Ok(stat.size)

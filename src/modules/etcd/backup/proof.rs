@@ -75,7 +75,7 @@ pub(crate) async fn count(client: &Client, host: &str, deadline: Duration) -> Re
     let (keys, index) = client
         .keys(deadline)
         .await
-        .map_err(|error| Failure::new(Fault::Failed, format!("{host}: count keys: {error}")))?;
+        .map_err(|error| Failure::on(Fault::Failed, host, format!("count keys: {error}")))?;
     Ok(Count { keys: keys.0, index })
 }
 
@@ -154,7 +154,7 @@ pub(crate) async fn free_ports(change: &Change) -> Result<[String; 2], Failure> 
     let mut ports = said.lines().map(|line| line.trim().to_owned());
     match (ports.next(), ports.next()) {
         (Some(one), Some(other)) => Ok([one, other]),
-        _ => Err(Failure::new(Fault::Failed, format!("{}: no free ports on the loopback", change.name()))),
+        _ => Err(Failure::on(Fault::Failed, change.name(), "no free ports on the loopback")),
     }
 }
 
@@ -174,7 +174,7 @@ async fn begin(
     let args = [archive.as_str(), folder.as_str(), program, user, unit, &client, &peer, &seconds, arch];
     let ran = change.script("open the backup", OPEN, &args, None).await?;
     if !ran.success() {
-        return Err(Failure::new(Fault::Failed, format!("{}: open the backup: {}", facts.host(), ran.words())));
+        return Err(Failure::on(Fault::Failed, &facts.host(), format!("open the backup: {}", ran.words())));
     }
     let url = format!("http://127.0.0.1:{client}");
     Client::new(change.probe(), &url, None, facts.client.login().clone())
@@ -215,14 +215,14 @@ pub(crate) async fn wait(
             Err(error) => error,
         };
         if error.lost() {
-            return Err(Failure::lost(format!("{host}: {error}")));
+            return Err(Failure { lost: true, ..Failure::on(Fault::Unreachable, host, error.to_string()) });
         }
         if probe.unit(unit).await?.main_pid().is_none() {
             return Err(died(probe, unit).await?);
         }
         if begun.elapsed() >= deadline {
-            let text = format!("{host}: the backup did not open within {} s: {error}", deadline.as_secs());
-            return Err(Failure::new(Fault::Failed, text));
+            let text = format!("the backup did not open within {} s: {error}", deadline.as_secs());
+            return Err(Failure::on(Fault::Failed, host, text));
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
@@ -232,7 +232,7 @@ pub(crate) async fn wait(
 async fn died(probe: &Probe, unit: &str) -> Result<Failure, Failure> {
     let ran = probe.script("read its last word", LAST_WORD, &[unit], None).await?;
     let said: String = String::from_utf8_lossy(&ran.stdout).trim().chars().take(300).collect();
-    let mut text = format!("{}: the backup did not open: etcd exited: {said}", probe.name());
+    let mut text = format!("the backup did not open: etcd exited: {said}");
     // 2.0.5 and 2.1.1 etcdserver/raft.go, getIDs, read 2026-11-24, and seen in the lab.
     if said.contains("ConfChange Type should be either") {
         text.push_str(
@@ -240,7 +240,7 @@ async fn died(probe: &Probe, unit: &str) -> Result<Failure, Failure> {
              back up again once etcd has taken a raft snapshot after that change: by default every 10000 writes",
         );
     }
-    Ok(Failure::new(Fault::Failed, text))
+    Ok(Failure::on(Fault::Failed, probe.name(), text))
 }
 
 /// Checks that the backup lies between the live store before and after it. Each write moves the index by one and the number of keys by at most one,
@@ -248,10 +248,10 @@ async fn died(probe: &Probe, unit: &str) -> Result<Failure, Failure> {
 fn compare(host: &str, before: Count, found: Count, after: Count) -> Result<(), Failure> {
     let lacks = |what: String| {
         let text = format!(
-            "{host}: the backup does not match the member's data: {what}\nlive before: {} keys at index {}; in the backup: {} keys at index {}; live after: {} keys at index {}",
+            "the backup does not match the member's data: {what}\nlive before: {} keys at index {}; in the backup: {} keys at index {}; live after: {} keys at index {}",
             before.keys, before.index, found.keys, found.index, after.keys, after.index
         );
-        Err(Failure::new(Fault::Failed, text))
+        Err(Failure::on(Fault::Failed, host, text))
     };
     if found.index < before.index || found.index > after.index + OWN_WRITES {
         return lacks("its index is outside the range of the live store".to_owned());

@@ -120,20 +120,20 @@ pub(crate) async fn save(
     let saving = login.as_ref().map_or_else(|| change.clone(), |login| change.with_variable("ETCDCTL_USER", login));
     let ran = saving.script_with("save a snapshot", SAVE, &args, options).await?;
     if !ran.success() {
-        let mut text = format!("{}: save a snapshot: {}{}", call.host, ran.words(), facts.tool_words());
+        let mut text = format!("save a snapshot: {}{}", ran.words(), facts.tool_words());
         if text.contains("user not found") && since::COMMON_NAME_WINS.holds(&version) {
             text.push_str(
                 "\n3.2 uses the common name of the member's certificate as the user, whatever password is given\n\
                  add a user of that name with the role root, and remove it again on 3.3",
             );
         }
-        return Err(Failure::new(Fault::Failed, text));
+        return Err(Failure::on(Fault::Failed, call.host, text));
     }
     let sha256 = String::from_utf8_lossy(&ran.stdout).trim().to_owned();
     let status = change.script("read the snapshot", STATUS, &[tool.as_str(), file.as_str()], None).await?;
     let read: Option<Status> = serde_json::from_slice(&status.stdout).ok().filter(|_| status.success());
     let Some(Status { revision }) = read else {
-        return Err(Failure::new(Fault::Failed, format!("{}: read the snapshot: {}", call.host, status.words())));
+        return Err(Failure::on(Fault::Failed, call.host, format!("read the snapshot: {}", status.words())));
     };
     // A store that was never written to is at revision 1, but the tools report 0 (3.5.35 seen in the lab).
     let revision = revision.max(1);
@@ -178,17 +178,16 @@ impl Snapshot {
         let KeyCount(keys) = found;
         let (host, revision) = (call.host, self.revision);
         if revision < self.live {
-            let text =
-                format!("{host}: the snapshot is at revision {revision}, but the member was already at {}", self.live);
-            return Err(Failure::new(Fault::Failed, text));
+            let text = format!("the snapshot is at revision {revision}, but the member was already at {}", self.live);
+            return Err(Failure::on(Fault::Failed, host, text));
         }
         if let Some(KeyCount(live)) = live
             && live != keys
         {
             let text = format!(
-                "{host}: the snapshot does not match the member's data\nlive: {live} keys at revision {revision}; in the snapshot: {keys}"
+                "the snapshot does not match the member's data\nlive: {live} keys at revision {revision}; in the snapshot: {keys}"
             );
-            return Err(Failure::new(Fault::Failed, text));
+            return Err(Failure::on(Fault::Failed, host, text));
         }
         let live_keys = live.map(|KeyCount(live)| live);
         let opened_by = self.version.to_string();
@@ -212,9 +211,7 @@ impl Snapshot {
             tls: (None, None, None),
         };
         let told = key_hash::of(client, endpoint, &self.version, self.revision).await;
-        match told
-            .map_err(|error| Failure::new(Fault::Failed, format!("{}: the copy's hash: {error}", change.name())))?
-        {
+        match told.map_err(|error| Failure::on(Fault::Failed, change.name(), format!("the copy's hash: {error}")))? {
             Told::Hash(hash) => Ok((keys, Some(hash))),
             Told::NotNow | Told::Unknown(_) => Ok((keys, None)),
         }
@@ -224,7 +221,7 @@ impl Snapshot {
     async fn compared(&self, call: &Call<'_>, facts: &Facts, found: KeyHash) -> Result<HashKv, Failure> {
         let (host, revision) = (call.host, self.revision);
         let told = key_hash::of_member_by(facts, &self.etcdctl, &self.version, revision).await;
-        let told = told.map_err(|error| Failure::new(Fault::Failed, format!("{host}: hash of its keys: {error}")))?;
+        let told = told.map_err(|error| Failure::on(Fault::Failed, host, format!("hash of its keys: {error}")))?;
         let live_same = match told {
             // Stores that were compacted differently have different hashes.
             Told::Hash(live) if live.compacted == found.compacted => Some(live.hash == found.hash),
@@ -232,10 +229,10 @@ impl Snapshot {
         };
         if let (Told::Hash(live), Some(false)) = (&told, live_same) {
             let text = format!(
-                "{host}: the snapshot does not match the member's data: their hashes at revision {revision} differ\nlive: {:08x}; in the snapshot: {:08x}",
+                "the snapshot does not match the member's data: their hashes at revision {revision} differ\nlive: {:08x}; in the snapshot: {:08x}",
                 live.hash, found.hash
             );
-            return Err(Failure::new(Fault::Failed, text));
+            return Err(Failure::on(Fault::Failed, host, text));
         }
         Ok(HashKv { revision, hash: found.hash, compact_revision: found.compacted, live_same })
     }
@@ -257,7 +254,7 @@ impl Snapshot {
         let options = RunOptions { deadline: Some(deadline), ..RunOptions::default() };
         let ran = change.script_with("open the snapshot", OPEN, &args, options).await?;
         if !ran.success() {
-            return Err(Failure::new(Fault::Failed, format!("{}: open the snapshot: {}", facts.host(), ran.words())));
+            return Err(Failure::on(Fault::Failed, &facts.host(), format!("open the snapshot: {}", ran.words())));
         }
         let url = format!("http://127.0.0.1:{client}");
         let client = Client::new(change.probe(), &url, None, facts.client.login().clone())
@@ -274,7 +271,7 @@ impl Snapshot {
         deadline: Duration,
     ) -> Result<KeyCount, Failure> {
         let version = proof::wait(client, change.probe(), unit, deadline).await?;
-        let failed = |what: String| Failure::new(Fault::Failed, format!("{}: count keys: {what}", change.name()));
+        let failed = |what: String| Failure::on(Fault::Failed, change.name(), format!("count keys: {what}"));
         if version.server != self.version {
             return Err(failed(format!("{} opened the snapshot instead of {}", version.server, self.version)));
         }
@@ -287,7 +284,7 @@ impl Snapshot {
     /// Counts the keys of the live member at that revision; `None` if it has compacted that revision in the meantime.
     async fn live_count(&self, call: &Call<'_>, facts: &Facts) -> Result<Option<KeyCount>, Failure> {
         let counted = facts.client.keys_at(self.revision).await;
-        counted.map_err(|error| Failure::new(Fault::Failed, format!("{}: count keys: {error}", call.host)))
+        counted.map_err(|error| Failure::on(Fault::Failed, call.host, format!("count keys: {error}")))
     }
 }
 

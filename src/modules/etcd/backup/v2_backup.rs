@@ -57,7 +57,7 @@ pub(crate) async fn save(
         return Ok(None);
     }
     let failed = |error: crate::modules::etcd::client::ClientError| {
-        Failure::new(Fault::Failed, format!("{}: read the v2 store: {error}", facts.host()))
+        Failure::on(Fault::Failed, &facts.host(), format!("read the v2 store: {error}"))
     };
     let Some(listing) = facts.client.v2_listing().await.map_err(failed)? else { return Ok(None) };
     let with_hidden = with_hidden(facts, &listing).await;

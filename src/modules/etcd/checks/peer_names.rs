@@ -7,7 +7,8 @@ use crate::modules::etcd::host::facts::{Facts, PEM_CAP};
 use crate::modules::{Failure, refused};
 
 /// The next step after a certificate was refused for its names.
-pub(crate) const ALLOW: &str = "next: use a certificate with an allowed name, or first add its name to that option on all members and restart them";
+pub(crate) const ALLOW: &str =
+    "use a certificate with an allowed name, or first add its name to that option on all members and restart them";
 
 /// Checks that a member which starts with the options `next` and all other members accept each other.
 pub(crate) async fn are_allowed(survey: &Survey, own: &Facts, next: &Flags) -> Result<(), Failure> {
@@ -26,7 +27,9 @@ async fn is_accepted((facts, flags): (&Facts, &Flags), (peer, of_peer): (&str, &
         let is_shown = matches!(option, "peer-cert-file" | "peer-client-cert-file");
         let Some(path) = path_of(facts, path).filter(|_| is_shown) else { continue };
         if let Some(why) = of_peer.rejects(Side::Peers, &facts.client.probe().read(&path, PEM_CAP).await?) {
-            return Err(refused(&facts.host(), format!("after a restart, {peer} would reject {path}: {why}\n{ALLOW}")));
+            return Err(
+                refused(&facts.host(), format!("after a restart, {peer} would reject {path}: {why}")).with_next(ALLOW)
+            );
         }
     }
     Ok(())

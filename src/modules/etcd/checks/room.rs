@@ -13,8 +13,9 @@ pub(crate) async fn at(probe: &Probe, path: &RemotePath) -> Result<Space, Failur
     let space = probe.space(path).await?;
     match space.refuses {
         None if lacks_inodes(&space) => {
-            let what = format!("{path} has hardly any free inodes on {}\nnext: free some, then run again", space.mount);
-            Err(refused(probe.name(), what))
+            let what = format!("{path} has hardly any free inodes on {}", space.mount);
+            let next = "free some, then run again";
+            Err(refused(probe.name(), what).with_next(next))
         }
         None => Ok(space),
         Some(why) => Err(cannot(probe.name(), &format!("{path}: {why} ({} on {})", space.device, space.mount))),
@@ -40,17 +41,16 @@ const SEGMENT: u64 = 64 << 20;
 pub(crate) async fn for_the_member(probe: &Probe, data: &Data) -> Result<(), Failure> {
     for dir in [&data.dir, &data.wal_dir] {
         let space = at(probe, dir).await?;
-        enough(dir, &space).map_err(|what| refused(probe.name(), what))?;
+        enough(dir, &space).map_err(|what| refused(probe.name(), what).with_next("free some space, then run again"))?;
     }
     Ok(())
 }
 
 fn enough(dir: &RemotePath, space: &Space) -> Result<(), String> {
-    let next =
-        "a member that cannot write its log exits, whichever version it runs\nnext: free some space, then run again";
+    let risk = "a member that cannot write its log exits, whichever version it runs";
     if space.free < SEGMENT {
         let (free, needed) = (space.free >> 20, SEGMENT >> 20);
-        return Err(format!("{dir} has {free} MiB free on {}, but its member needs {needed} MiB\n{next}", space.mount));
+        return Err(format!("{dir} has {free} MiB free on {}, but its member needs {needed} MiB\n{risk}", space.mount));
     }
     Ok(())
 }
@@ -83,8 +83,8 @@ pub(crate) async fn little_memory(probe: &Probe, data: &Data) -> Result<Option<S
 }
 
 fn cannot(host: &str, what: &str) -> Failure {
-    let next = "next: look for the cause in the kernel's log, then run again";
-    refused(host, format!("nothing can be written to {what}\n{next}"))
+    let next = "look for the cause in the kernel's log, then run again";
+    refused(host, format!("nothing can be written to {what}")).with_next(next)
 }
 
 /// Each parameter is a path that will be written to. Sets the nearest existing folder's time to the time that it has, which is a write but changes

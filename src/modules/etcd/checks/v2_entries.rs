@@ -10,6 +10,7 @@ use semver::Version;
 
 use crate::etcd::{self, ENABLE_V2, Flags, V2Left, minor_of, since};
 use crate::events::{Fault, Kind};
+use crate::modules::etcd::host::failures::without_host;
 use crate::modules::{Call, Failure, refused};
 use crate::remote::{Attributes, Change, RemotePath, RunOptions};
 
@@ -182,13 +183,13 @@ async fn looked(
     let cleaned = change.remove(&scratch, true).await;
     let said = match said {
         Err(failure) if failure.fault == Fault::Unreachable => return Err(failure),
-        Err(failure) => Said::Unknown(failure.msg),
+        Err(failure) => Said::Unknown(without_host(call.host, &failure)),
         Ok(said) => said,
     };
     cleaned?;
     let Said::Unknown(why) = said else { return Ok(said) };
     let why = why.lines().next().unwrap_or_default();
-    Ok(Said::Unknown(why.strip_prefix(&format!("{}: ", call.host)).unwrap_or(why).to_owned()))
+    Ok(Said::Unknown(why.to_owned()))
 }
 
 enum Said {

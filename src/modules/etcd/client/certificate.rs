@@ -46,5 +46,5 @@ impl ClientCertificate {
 }
 
 fn wrong(host: &str, what: String) -> Failure {
-    Failure::new(Fault::Input, format!("{host}: {what}"))
+    Failure::on(Fault::Input, host, what)
 }

@@ -101,8 +101,8 @@ impl Login {
             // In basic authentication the name ends at the first colon (RFC 7617), and the same applies to etcdctl.
             Some(Value::String(user)) if !user.is_empty() && !user.contains(':') => user,
             Some(_) => {
-                let what = format!("{host}: {USER}: expected the name of a user without a colon");
-                return Err(Failure::new(Fault::Input, what));
+                let what = format!("{USER}: expected the name of a user without a colon");
+                return Err(Failure::on(Fault::Input, host, what));
             }
         };
         let password = fleet.secret(host, PASSWORD).filter(|password| !password.expose_secret().is_empty());

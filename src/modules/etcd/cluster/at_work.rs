@@ -83,14 +83,14 @@ async fn ended(probe: &Probe, unit: &str, say: Say<'_>) -> Result<(), Failure> {
         if begun.elapsed() > longest {
             let transaction = Transaction::runs_as(unit);
             let text = format!(
-                "{host}: the transaction of an earlier run, {transaction}, is still running after {} s; this run has \
+                "the transaction of an earlier run, {transaction}, is still running after {} s; this run has \
                  changed nothing\n\
                  see `journalctl -u {transaction}` and the log in the newest folder of {} on {host}; run again when it has \
                  finished",
                 longest.as_secs(),
                 Transaction::HOME
             );
-            return Err(Failure::new(Fault::OutcomeUnknown, text));
+            return Err(Failure::on(Fault::OutcomeUnknown, host, text));
         }
         tokio::time::sleep(PAUSE).await;
     }

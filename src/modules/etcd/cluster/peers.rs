@@ -61,7 +61,7 @@ pub(crate) async fn reach_each_other(
         let name = |id: &u64| new.get(id).copied().unwrap_or_default();
         let Some((one, other)) = apart.first().map(|(one, other)| (name(one), name(other))) else { return Ok(()) };
         if begun.elapsed() > PATIENCE {
-            return Err(refused(call.host, words(call.host, (one, other), place, &hop)));
+            return Err(refusal(call.host, one, other, place, &hop));
         }
         // The first looks follow each other at once, while heartbeats come every 5/3 s.
         if begun.elapsed() > Duration::from_secs(5) {
@@ -94,7 +94,8 @@ async fn sent(survey: &Survey, members: &BTreeMap<u64, &str>) -> Sent {
     join_all(ask).await.into_iter().collect()
 }
 
-fn words(host: &str, (one, other): (&str, &str), place: &Installed, hop: &Hop<'_>) -> String {
+/// Returns the refusal to stop the member on `host` while those on `one` and `other` do not reach each other.
+fn refusal(host: &str, one: &str, other: &str, place: &Installed, hop: &Hop<'_>) -> Failure {
     let Hop { from, to, back } = hop;
     let target = &place.target;
     let back = match (back, place.standing.strip_prefix("link:")) {
@@ -109,13 +110,15 @@ fn words(host: &str, (one, other): (&str, &str), place: &Installed, hop: &Hop<'_
             format!("on {other}, stop etcd, copy {kept} over {target}, and start etcd; then do the same on {one}")
         }
     };
-    format!(
+    let what = format!(
         "{one} and {other} run {to} and do not reach each other as peers: without {host} the cluster could lose its quorum\n\
-         nothing was stopped on {host}, and the cluster serves\n\
-         next: find the reason in the logs of etcd on {one} and {other}; most often {to} rejects a peer's certificate: its \
-         subjectAltName needs the address that the member calls from, and its extendedKeyUsage needs clientAuth as well as serverAuth; then run again\n\
-         to go back: {back}"
-    )
+         nothing was stopped on {host}, and the cluster serves"
+    );
+    let next = format!(
+        "find the reason in the logs of etcd on {one} and {other}; most often {to} rejects a peer's certificate: its \
+         subjectAltName needs the address that the member calls from, and its extendedKeyUsage needs clientAuth as well as serverAuth; then run again"
+    );
+    refused(host, what).with_next(next).with_note(format!("to go back: {back}"))
 }
 
 #[cfg(test)]
@@ -135,10 +138,10 @@ mod tests {
                 attributes: Attributes::default(),
             };
             let (from, to) = (Version::new(3, 3, 27), Version::new(3, 4, 23));
-            words("n3", ("n1", "n2"), &place, &Hop { from: &from, to: &to, back })
+            refusal("n3", "n1", "n2", &place, &Hop { from: &from, to: &to, back }).msg
         };
         let text = said("old", WayBack::WhileMixed);
-        assert!(text.starts_with("n1 and n2 run 3.4.23 and do not reach each other as peers"), "{text}");
+        assert!(text.starts_with("n3: n1 and n2 run 3.4.23 and do not reach each other as peers"), "{text}");
         assert!(text.contains("to go back: on n2, stop etcd, copy /usr/bin/etcd.3.3.27 over /usr/bin/etcd"), "{text}");
         assert!(
             said("link:/opt/etcd-3.3/etcd", WayBack::WhileMixed)

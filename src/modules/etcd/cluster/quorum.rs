@@ -4,11 +4,12 @@ use futures_util::future::join_all;
 
 use crate::etcd;
 use crate::events::Fault;
+use crate::modules::etcd::host::failures::{followed_by, is_not_running};
 use crate::modules::{Failure, Fleet};
 use crate::remote::UnitState;
 
 use super::survey::PAUSE;
-use crate::modules::etcd::host::facts::{Facts, NO_PROCESS};
+use crate::modules::etcd::host::facts::Facts;
 use crate::modules::etcd::host::unit::unit_on;
 
 /// For how many looks a cluster must lack its quorum if members only know no leader: they also know none during an election, which takes one to two
@@ -31,10 +32,10 @@ pub(crate) async fn or_lost<T>(fleet: &dyn Fleet, unit: &str, found: Result<T, F
 
 async fn by_quorum(fleet: &dyn Fleet, unit: &str, failure: Failure) -> Failure {
     match lost(fleet, unit).await {
-        Some(words) => Failure { fault: Fault::QuorumLost, msg: format!("{}\n{words}", failure.msg), ..failure },
-        None if failure.msg.contains(NO_PROCESS) && !failure.msg.contains("run again") => {
+        Some(words) => Failure { fault: Fault::QuorumLost, ..followed_by(failure, &words) },
+        None if is_not_running(fleet, &failure) => {
             let advice = "correct the cause and start that member (`quorate run etcd-restart` starts it first), or replace it (`etcd-replace`)";
-            Failure { msg: format!("{}\n{advice}", failure.msg), ..failure }
+            followed_by(failure, advice)
         }
         None => failure,
     }
@@ -56,7 +57,7 @@ pub(crate) async fn or_down<T>(fleet: &dyn Fleet, unit: &str, found: Result<T, F
     let were_up = hosts.first().is_some_and(|host| fleet.var(host, FOUND).is_some());
     let known = join_all(hosts.iter().filter(|_| were_up).map(|host| known(fleet, unit, host))).await;
     Err(match one_down(known.into_iter().flatten()) {
-        Some(words) => Failure { fault: Fault::MemberDown, msg: format!("{}\n{words}", failure.msg), ..failure },
+        Some(words) => Failure { fault: Fault::MemberDown, ..followed_by(failure, &words) },
         None => failure,
     })
 }

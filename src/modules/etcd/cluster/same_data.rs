@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use semver::Version;
 
 use crate::etcd::{self, ClusterView, HashBy, Sameness};
-use crate::events::Kind;
+use crate::events::{Cause, Kind};
 use crate::modules::{Call, Failure};
 
 use super::key_hash::{self, Told};
@@ -44,18 +44,18 @@ impl SameData {
 /// Compares the keys of all members.
 ///
 /// # Errors
-/// The reason, as text: the keys differ, or a member did not report its hash.
-pub(crate) async fn same_data(survey: &Survey) -> Result<SameData, String> {
+/// The cause: the keys differ, or a member did not report its hash.
+pub(crate) async fn same_data(survey: &Survey) -> Result<SameData, Cause> {
     let mut why = String::new();
     for _ in 0..TRIES {
         match once(survey).await? {
             Once::Known(known) => return Ok(known),
             Once::Compared(_, Sameness::Same) => return Ok(SameData::Same),
             Once::Compared(revision, Sameness::Differ(each)) => {
-                return Err(format!(
+                return Err(Cause::new(format!(
                     "the members do not hold the same keys: their hashes at revision {revision} are {each}\n\
                      replace the member that differs from the others (`quorate run etcd-replace`), or restore the cluster from a backup"
-                ));
+                )));
             }
             Once::Compared(revision, Sameness::NotNow) => {
                 why = format!(
@@ -65,7 +65,7 @@ pub(crate) async fn same_data(survey: &Survey) -> Result<SameData, String> {
             }
         }
     }
-    Err(why)
+    Err(Cause::new(why))
 }
 
 /// The result of one look.
@@ -74,11 +74,11 @@ enum Once {
     Compared(u64, Sameness),
 }
 
-async fn once(survey: &Survey) -> Result<Once, String> {
+async fn once(survey: &Survey) -> Result<Once, Cause> {
     let view = survey.look_at_all().await;
     let (mut revision, mut versions) = (u64::MAX, BTreeMap::new());
     for (host, told) in &view.hosts {
-        let member = told.as_ref().map_err(|reason| format!("{host}: {reason}"))?;
+        let member = told.as_ref().map_err(|reason| Cause::on(host, reason))?;
         let version = member.version.server.clone();
         let store = member.store.as_ref().filter(|_| etcd::hash_by(&version).is_some());
         let Some(store) = store else { return Ok(Once::Known(SameData::TooOld)) };
@@ -115,7 +115,7 @@ async fn compare(
     versions: &BTreeMap<String, Version>,
     revision: u64,
     requested: u64,
-) -> Result<Once, String> {
+) -> Result<Once, Cause> {
     let asked = survey.facts.iter().map(|(host, facts)| ask(host, facts, versions.get(host), requested));
     let told: BTreeMap<String, Told> = join_all(asked).await.into_iter().collect::<Result<_, _>>()?;
     let (mut hashes, mut unknown) = (BTreeMap::new(), None);
@@ -138,9 +138,10 @@ async fn ask(
     facts: &Result<crate::modules::etcd::host::facts::Facts, Failure>,
     version: Option<&Version>,
     revision: u64,
-) -> Result<(String, Told), String> {
-    let facts = facts.as_ref().map_err(|failure| failure.msg.clone())?;
-    let Some(version) = version else { return Err(format!("{host} was not queried")) };
-    let told = key_hash::of_member(facts, version, revision).await.map_err(|error| format!("{host}: {error}"))?;
+) -> Result<(String, Told), Cause> {
+    let facts = facts.as_ref().map_err(|failure| *failure.cause.clone())?;
+    let Some(version) = version else { return Err(Cause::new(format!("{host} was not queried"))) };
+    let told =
+        key_hash::of_member(facts, version, revision).await.map_err(|error| Cause::on(host, error.to_string()))?;
     Ok((host.to_owned(), told))
 }

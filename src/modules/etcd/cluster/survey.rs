@@ -9,6 +9,7 @@ use futures_util::future::join_all;
 
 use crate::etcd::{self, ClusterView, MemberView, NotNow, may_stop};
 use crate::events::Fault;
+use crate::modules::etcd::host::failures::{is_not_running, mark_not_running, without_host};
 use crate::modules::guard::shutdowns::{Stops, allow, unless_held};
 use crate::modules::{Failure, Fleet, refused};
 
@@ -297,7 +298,7 @@ impl Survey {
         let not_asked = |(_, told): &&(String, Result<MemberView, Failure>)| told.as_ref().is_err_and(is_not_asked);
         let not_asked = told.iter().filter(not_asked).map(|(host, _)| host.clone()).collect();
         let words = |(host, told): (String, Result<MemberView, Failure>)| {
-            let told = told.map_err(|failure| without_host(&host, &failure.msg));
+            let told = told.map_err(|failure| without_host(&host, &failure));
             (host, told)
         };
         let view = ClusterView { hosts: told.into_iter().map(words).collect(), misled, took };
@@ -308,11 +309,26 @@ impl Survey {
     ///
     /// # Errors
     /// The remaining obstacle, as a refusal, since no host's turn has started; or the failure of an unreachable host.
-    pub(crate) async fn may_stop(&self, host: &str, accept_downtime: bool) -> Result<ClusterView, Failure> {
+    pub(crate) async fn may_stop(
+        &self,
+        fleet: &dyn Fleet,
+        host: &str,
+        accept_downtime: bool,
+    ) -> Result<ClusterView, Failure> {
         self.asked(host, accept_downtime, Duration::MAX).await.map_err(|against| {
             let Against { reason, look } = *against;
-            look.lost.unwrap_or_else(|| refused(host, reason.with_remedy()))
+            look.lost.unwrap_or_else(|| self.refusal(fleet, host, &reason))
         })
+    }
+
+    /// Returns the refusal to stop the host's member, which is marked if the reason is a member without a process.
+    fn refusal(&self, fleet: &dyn Fleet, host: &str, reason: &NotNow) -> Failure {
+        let refusal = refused(host, reason.with_remedy());
+        let NotNow::Silent { host: silent, .. } = reason else { return refusal };
+        match self.facts.get(silent) {
+            Some(Err(failure)) if is_not_running(fleet, failure) => mark_not_running(fleet, refusal),
+            _ => refusal,
+        }
     }
 
     /// Like `may_stop`, but in the host's own turn, after the guard's permission: a member that went down since must be reported.
@@ -406,13 +422,8 @@ async fn leaves(facts: &Facts, stops: Stops, gates: Option<&dyn Fleet>) -> Resul
             Ok(later) => Ok(later.map(|how| (host, how))),
             Err(how) => Err(NotNow::Leaves { host, how }),
         },
-        Err(error) => Err(NotNow::Silent { reason: without_host(&host, &error.to_string()), host }),
+        Err(error) => Err(NotNow::Silent { reason: without_host(&host, &error.into()), host }),
     }
-}
-
-/// Returns the reason alone: the view already names the host.
-fn without_host(host: &str, reason: &str) -> String {
-    reason.strip_prefix(&format!("{host}: ")).unwrap_or(reason).to_owned()
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use serde_json::Value;
 
 use crate::etcd::{self, CatchUp, ClusterView, Health, Lag, MemberEntry, NotNow};
-use crate::events::{Fault, Kind, Verdict};
+use crate::events::{Fault, Kind};
 use crate::modules::guard::jobs::is_changing;
 use crate::modules::guard::shutdowns::warn;
 use crate::modules::guard::waits::unless_stopped;
@@ -17,7 +17,7 @@ use crate::modules::{Failure, Fleet};
 use crate::remote::{GateRule, Probe, UnitState};
 use crate::transport::BoxFuture;
 
-use super::{EtcdGuard, accepted_alarm, gate_rule, leave, mending, shared_lock};
+use super::{EtcdGuard, accepted_alarm, gate_rule, mending, shared_lock, verdict};
 use crate::modules::etcd::cluster::at_work;
 use crate::modules::etcd::cluster::broken::{Broken, Mending};
 use crate::modules::etcd::cluster::survey::{Look, PAUSE, Patience, Survey, fault_of, is_lost, may_stop_from_now};
@@ -129,7 +129,7 @@ impl Around {
             Some(facts) => facts.data.identity.cluster,
             None => {
                 let why = own.find_map(|facts| facts.as_ref().err().cloned());
-                return Err(why.unwrap_or_else(|| Failure::new(Fault::Failed, format!("{host}: no member was found"))));
+                return Err(why.unwrap_or_else(|| Failure::on(Fault::Failed, host, "no member was found")));
             }
         };
         let of_cluster = all.iter().filter_map(|(host, facts)| Some(((*host).to_owned(), facts.clone().ok()?)));
@@ -228,16 +228,13 @@ async fn next(request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
         let waiting = request.waiting.iter().map(|on| on.host.clone()).filter(|host| view.hosts.contains_key(host));
         let waiting: Vec<String> = waiting.collect();
         let Some((host, rank)) = etcd::next(&view, &waiting) else {
-            return Err(Failure::new(
-                Fault::Failed,
-                format!("{}: the member on this host does not answer", first.host),
-            ));
+            return Err(Failure::on(Fault::Failed, &first.host, "the member on this host does not answer"));
         };
         let choice = |may: bool, reason: String| {
             if may {
                 may_stop_from_now(request.fleet);
             }
-            Ok(Choice { host: host.to_owned(), verdict: Verdict { may, reason, ..Verdict::default() }, fault })
+            Ok(Choice { host: host.to_owned(), verdict: verdict::of(&view, host, may, reason), fault })
         };
         let reason = match survey.verdict(&view, host, small, waiting.len(), Some(request.fleet)).await {
             Ok(later) => {
@@ -251,7 +248,7 @@ async fn next(request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
                     );
                     (request.say)(Kind::Warning { text })?;
                 }
-                return choice(true, leave(&view, host, rank));
+                return choice(true, verdict::permission_reason(&view, host, rank));
             }
             Err(reason) => reason,
         };
@@ -384,8 +381,8 @@ async fn gone(probe: &Probe, request: &PermissionRequest<'_>, host: &str, unit: 
         ),
         None => (Fault::MemberDown, String::new()),
     };
-    let text = format!("{host}: {unit} did not come back: {why}{others}\nno other member will be stopped{last}");
-    Failure::new(fault, text)
+    let text = format!("{unit} did not come back: {why}{others}\nno other member will be stopped{last}");
+    Failure::on(fault, host, text)
 }
 
 async fn conditions(request: &PermissionRequest<'_>) -> Vec<Condition> {

@@ -7,7 +7,7 @@ use crate::modules::etcd::host::facts::is_not_asked;
 use crate::modules::guard::{Cluster, Member, OnHost, PermissionRequest};
 
 use super::any_task::{Around, OfHosts};
-use super::leave;
+use super::verdict::permission_reason;
 use crate::etcd::Rank;
 
 /// Returns the clusters with the state of each member.
@@ -37,7 +37,7 @@ pub(super) async fn clusters(request: &PermissionRequest<'_>) -> Vec<Cluster> {
             };
             let small = around.voters() < 3;
             let may_stop = match around.survey.verdict(&view, host, small, 1, None).await {
-                Ok(_) => Ok(leave(&view, host, Rank::Follower)),
+                Ok(_) => Ok(permission_reason(&view, host, Rank::Follower)),
                 Err(why) => stopped.ok_or_else(|| why.with_remedy()),
             };
             let unit =
@@ -78,7 +78,7 @@ async fn if_stopped(request: &PermissionRequest<'_>, host: &str) -> Option<Strin
 /// A member that cannot say which cluster it belongs to.
 fn alone(on: &OnHost, failure: &Failure, may_stop: Option<String>) -> Cluster {
     let not_asked = is_not_asked(failure) || is_lost(failure);
-    let health = Err(failure.msg.lines().next().unwrap_or_default().to_owned());
+    let health = Err(failure.cause.summary().to_string());
     let may_stop =
         may_stop.ok_or_else(|| if not_asked { "it cannot be asked" } else { "it is not serving" }.to_owned());
     let (host, unit) = (on.host.clone(), on.units.join(", "));

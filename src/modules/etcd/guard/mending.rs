@@ -1,7 +1,8 @@
 //! Gives a broken member its turn before all others.
 
+use super::verdict;
 use crate::etcd::{self, ClusterView};
-use crate::events::{Fault, Verdict};
+use crate::events::Fault;
 use crate::modules::etcd::cluster::at_work;
 use crate::modules::etcd::cluster::broken::{Broken, Mending, Trouble};
 use crate::modules::etcd::cluster::survey::{may_stop_from_now, survey};
@@ -17,15 +18,11 @@ const CAN_MEND: [&str; 3] = ["etcd_restart", "etcd_facts", "etcd_health"];
 pub(super) fn choice(fleet: &dyn Fleet, broken: Broken, view: &ClusterView) -> Choice {
     let Broken { host, trouble, why } = broken;
     let verdict = match etcd::may_mend(view, &host) {
-        Err(reason) if trouble != Trouble::Stopped => Verdict { may: false, reason, ..Verdict::default() },
+        Err(reason) if trouble != Trouble::Stopped => verdict::of(view, &host, false, reason),
         _ => {
             may_stop_from_now(fleet);
             fleet.kept().of::<Mending>().0.lock().insert(host.clone());
-            Verdict {
-                may: true,
-                reason: format!("it goes first, since it is not serving: {why}"),
-                ..Verdict::default()
-            }
+            verdict::of(view, &host, true, format!("it goes first, since it is not serving: {why}"))
         }
     };
     Choice { host, verdict, fault: Fault::MemberDown }

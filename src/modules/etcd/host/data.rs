@@ -96,8 +96,7 @@ impl Data {
         let dir = &self.dir;
         let ran = probe.script("measure the data", SIZE, &[dir.as_str(), self.wal_dir.as_str()], None).await?;
         let kib: Result<u64, _> = String::from_utf8_lossy(&ran.stdout).trim().parse();
-        let kib =
-            kib.map_err(|_| Failure::new(Fault::Failed, format!("{}: du {dir}: {}", probe.name(), ran.words())))?;
+        let kib = kib.map_err(|_| Failure::on(Fault::Failed, probe.name(), format!("du {dir}: {}", ran.words())))?;
         Ok(kib.saturating_mul(1024))
     }
 }

@@ -15,6 +15,7 @@ use crate::remote::{Probe, Process, RemotePath, Tls, Transaction, UnitState};
 
 use super::config_file;
 use super::data::Data;
+use super::failures::mark_not_running;
 use super::launch::Launch;
 use super::program::Running;
 use super::seen::Seen;
@@ -28,9 +29,6 @@ pub(crate) use view::{PATIENCE, PAUSE, is_misled, is_not_asked};
 
 /// A certificate or key takes a few KiB, a chain of ten about 20 KiB.
 pub(crate) const PEM_CAP: usize = 256 * 1024;
-
-/// What is reported about a unit that is stopped.
-pub(crate) const NO_PROCESS: &str = "has no running process";
 
 /// The suffix of certificate files that were replaced.
 pub(crate) const REPLACED: &str = "quorate-before";
@@ -109,14 +107,15 @@ impl Facts {
         }
         let Some(main) = state.main_pid().zip(process) else {
             let (active, sub) = (state.active_state(), state.sub_state());
-            let mut what = format!("{unit} {NO_PROCESS}: it is {active} ({sub})");
+            let mut what = format!("{unit} has no running process: it is {active} ({sub})");
             if probe.transaction_at_work(&unit).await? {
                 let transaction = Transaction::runs_as(&unit);
                 what.push_str(&format!(
                     "; a transaction, {transaction}, is still running on it: run again when it has finished"
                 ));
+                return Err(refused(&host, what));
             }
-            return Err(refused(&host, what));
+            return Err(mark_not_running(fleet, refused(&host, what)));
         };
         Self::of_process(fleet, probe, (unit, state), main).await.map_err(not_asked)
     }

@@ -139,7 +139,7 @@ impl Running {
 async fn look(probe: &Probe, main: u32, group: &str, by: &str) -> Result<Found, Failure> {
     const ACT: &str = "look which process is etcd";
     let ran = probe.script(ACT, FIND, &[&main.to_string(), group, by], None).await?;
-    let failed = || Failure::new(Fault::Failed, format!("{}: {ACT}: {}", probe.name(), ran.words()));
+    let failed = || Failure::on(Fault::Failed, probe.name(), format!("{ACT}: {}", ran.words()));
     if ran.success() { found(&ran.stdout).ok_or_else(failed) } else { Err(failed()) }
 }
 

@@ -49,7 +49,9 @@ impl Certificates {
         if let Some(why) =
             Flags::from_process(&[], &variables).rejects(Side::Peers, found.issued.certificate.as_bytes())
         {
-            return Err(refused(call.host, format!("the other members would reject its certificate: {why}\n{ALLOW}")));
+            return Err(
+                refused(call.host, format!("the other members would reject its certificate: {why}")).with_next(ALLOW)
+            );
         }
         for option in ["initial-advertise-peer-urls", "advertise-client-urls"] {
             let urls = options.get(option).map(String::as_str).unwrap_or_default();

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use crate::etcd::{ClusterVersion, ClusterView, WayBack, is_to_blame, may_stop, refuses_risen};
 use crate::events::{Fault, Kind};
+use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::{Failure, Outcome, refused};
 use crate::remote::{Receipt, Swap, TakeBack, Transaction, TransactionEnd};
 
@@ -59,7 +60,7 @@ impl Roll<'_> {
                     let view = self.survey.look().await;
                     Err(match is_to_blame(&view, self.host()) {
                         // Stopping the member again would make that worse.
-                        false => self.not_its_doing(&failure.msg, &view),
+                        false => self.not_its_doing(&failure, &view),
                         true if self.only_restarted => {
                             self.down(&self.nothing_to_go_back_to(&failure.msg), transaction).await
                         }
@@ -72,14 +73,14 @@ impl Roll<'_> {
     }
 
     /// The failure when the gate stays closed for a reason that is not this member's.
-    fn not_its_doing(&self, why: &str, view: &ClusterView) -> Failure {
+    fn not_its_doing(&self, waited: &Failure, view: &ClusterView) -> Failure {
         let (host, to, of, sound) = (self.host(), &self.to, view.hosts.len(), serving(view));
         let text = format!(
-            "{why}\n{host} runs {to}, but it is not the cause; it was left running, and no later member is touched\n\
-             {sound} of {of} members answer reads through raft\n\
-             next: fix what the wait ended for, then run again"
+            "{host} runs {to}, but it is not the cause; it was left running, and no later member is touched\n\
+             {sound} of {of} members answer reads through raft"
         );
-        Failure::new(fault_of(view), text)
+        let failure = Failure::of(fault_of(view), *waited.cause.clone());
+        followed_by(failure, &text).with_next("fix what the wait ended for, then run again")
     }
 
     /// Returns the failure of a host of the cluster that is unreachable now: then it is unknown whether the member has caught up.
@@ -100,11 +101,11 @@ impl Roll<'_> {
     fn not_seen(&self, why: &str, lost: &Failure) -> Failure {
         let (host, to) = (self.host(), &self.to);
         let text = format!(
-            "{host}: {to} runs and serves on its own host, but it is unknown whether it has caught up: {why}\n{}\n\
+            "{to} runs and serves on its own host, but it is unknown whether it has caught up: {why}\n{}\n\
              it was left running; no other member is touched; bring the unreachable host back, then run again",
             lost.msg
         );
-        Failure::new(Fault::OutcomeUnknown, text)
+        Failure::on(Fault::OutcomeUnknown, host, text)
     }
 
     /// Reports "caught up" only after checking the file that the process runs, not the one that was meant to be there.
@@ -118,9 +119,9 @@ impl Roll<'_> {
         if found != self.want {
             let (host, want) = (self.host(), &self.want);
             let text = format!(
-                "{host}: the member is healthy, but its process runs a different file\nexpected {want}\nfound    {found}"
+                "the member is healthy, but its process runs a different file\nexpected {want}\nfound    {found}"
             );
-            return Err(Failure::new(Fault::Failed, text));
+            return Err(Failure::on(Fault::Failed, host, text));
         }
         self.tell(CAUGHT_UP, receipt.down)?;
         self.starts_alike().await?;
@@ -148,11 +149,11 @@ impl Roll<'_> {
         }
         let (host, to, why) = (self.host(), &self.to, &failure.msg);
         let text = format!(
-            "{host}: the member had caught up on {to}, but then: {why}\n\
+            "the member had caught up on {to}, but then: {why}\n\
              it was left running, and no later member is touched; find out what changes {unit} during the transaction, fix that, then run the playbook again"
         );
         // The member may also have ended since, which matters to whoever is on call.
-        Err(Failure::new(fault_of(&self.survey.look().await), text))
+        Err(Failure::on(fault_of(&self.survey.look().await), host, text))
     }
 
     /// Returns the process ID of etcd itself: where etcd has a parent process, the receipt has the parent's.
@@ -180,7 +181,7 @@ impl Roll<'_> {
         let unit = &self.facts.unit;
         let state = self.asked_again(|probe| async move { Ok(probe.unit(unit).await?) }).await;
         let pid = state.map_err(|failure| self.not_looked_at(failure))?.main_pid();
-        let pid = pid.ok_or_else(|| Failure::new(Fault::MemberDown, failure.msg.clone()))?;
+        let pid = pid.ok_or_else(|| Failure::of(Fault::MemberDown, *failure.cause.clone()))?;
         let text = format!(
             "{}: the process that the transaction started is gone; process {pid} has replaced it and has caught up",
             self.host()
@@ -196,10 +197,10 @@ impl Roll<'_> {
         }
         let (host, to, why, steps) = (self.host(), &self.to, &failure.msg, self.steps());
         let text = format!(
-            "{host}: {steps} has finished and the member serves, but quorate could not check that its process runs {to}: {why}\n\
+            "{steps} has finished and the member serves, but quorate could not check that its process runs {to}: {why}\n\
              it was left running; no other member is touched; when {host} is reachable again, run the playbook again"
         );
-        Failure::new(Fault::OutcomeUnknown, text)
+        Failure::on(Fault::OutcomeUnknown, host, text)
     }
 
     fn tell(&self, outcome: &str, down: Duration) -> Result<(), Failure> {
@@ -294,13 +295,12 @@ impl Roll<'_> {
             return failure;
         }
         let text = format!(
-            "{}: {} did not come up: {why}\nthe member is back on {} and healthy; no later member is touched{}",
-            self.host(),
+            "{} did not come up: {why}\nthe member is back on {} and healthy; no later member is touched{}",
             self.to,
             self.from,
             self.last_words(transaction).await
         );
-        Failure::new(Fault::RolledBack, text)
+        Failure::on(Fault::RolledBack, self.host(), text)
     }
 
     async fn sound_again(&self) -> Result<(), String> {
@@ -341,11 +341,11 @@ impl Roll<'_> {
         let of = view.hosts.len();
         let host = self.host();
         let text = format!(
-            "{host}: {why}\n{sound} of {of} members answer reads through raft\nsee `journalctl -u {}` on {host}; no later member is touched{}",
+            "{why}\n{sound} of {of} members answer reads through raft\nsee `journalctl -u {}` on {host}; no later member is touched{}",
             self.facts.unit,
             self.last_words(transaction).await
         );
-        Failure::new(fault_by_quorum(sound, of), text)
+        Failure::on(fault_by_quorum(sound, of), host, text)
     }
 
     /// Returns the last log lines of the program that failed, as kept on the host.

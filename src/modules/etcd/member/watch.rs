@@ -6,7 +6,8 @@ use semver::Version;
 use tokio::sync::Notify;
 
 use crate::etcd::{self, Api, CatchUp, ClusterView, Lag, NotNow};
-use crate::events::{Fault, Kind};
+use crate::events::{Fault, Kind, Phase};
+use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::{Call, Failure};
 use crate::remote::{LogLine, Probe, Receipt, RemoteError, Transaction, TransactionEnd, TransactionState};
 use crate::transport::ExecError;
@@ -81,11 +82,11 @@ pub(crate) async fn catch_up(
             return Err(alarmed(call.host, to, alarm));
         }
         if let Some(ended) = ended(call, survey, &lag).await {
-            return Err(Failure::new(Fault::MemberDown, format!("{}: {ended}", call.host)));
+            return Err(Failure::on(Fault::MemberDown, call.host, ended));
         }
         if begun.elapsed() >= deadline {
-            let text = format!("{}: not caught up after {} s: {lag}", call.host, deadline.as_secs());
-            return Err(Failure::new(Fault::MemberDown, text));
+            let text = format!("not caught up after {} s: {lag}", deadline.as_secs());
+            return Err(Failure::on(Fault::MemberDown, call.host, text));
         }
         tell(call, &lag)?;
         tokio::time::sleep(PAUSE).await;
@@ -119,11 +120,11 @@ async fn ended(call: &Call<'_>, survey: &Survey, lag: &Lag) -> Option<String> {
 /// The failure under an alarm. It does not pass by waiting, and another program does not remove it: the program that was started stays.
 fn alarmed(host: &str, to: &Version, alarm: &NotNow) -> Failure {
     let text = format!(
-        "{host}: {to} runs and answers reads through raft, but {alarm}\n\
-         it was left running, since an alarm belongs to the whole cluster and would remain with the old program too; no later member is touched\n\
-         next: when the alarm is disarmed, run again"
+        "{to} runs and answers reads through raft, but {alarm}\n\
+         it was left running, since an alarm belongs to the whole cluster and would remain with the old program too; no later member is touched"
     );
-    Failure::new(Fault::Failed, text)
+    let next = "when the alarm is disarmed, run again";
+    Failure::on(Fault::Failed, host, text).with_next(next)
 }
 
 fn tell(call: &Call<'_>, lag: &Lag) -> Result<(), Failure> {
@@ -139,8 +140,7 @@ fn tell(call: &Call<'_>, lag: &Lag) -> Result<(), Failure> {
 
 /// The failure when a transaction was not started.
 fn not_begun(error: RemoteError) -> Failure {
-    let failure = Failure::from(error);
-    Failure { msg: format!("{}\nnothing was stopped: the transaction did not start", failure.msg), ..failure }
+    followed_by(error.into(), "nothing was stopped: the transaction did not start")
 }
 
 impl Roll<'_> {
@@ -239,7 +239,9 @@ impl Roll<'_> {
         let mut wait = CatchUp::new(self.call.host, version, self.facts.flags.election_timeout());
         let (mut confirmed, mut lost, mut permission): (bool, Option<Instant>, Option<Permission>) =
             (false, None, None);
-        let (mut said, mut reading) = (String::new(), false);
+        let mut said = String::new();
+        let mut reading = false;
+        let mut is_down = false;
         loop {
             let look = self.state(&transaction.name);
             // Once the connection is known to be lost, that has been reported.
@@ -255,6 +257,12 @@ impl Roll<'_> {
                     if line.text() != said {
                         line.text().clone_into(&mut said);
                         say(self.call, &said, None)?;
+                        if let Some(phase) = phase_of(line)
+                            && !(is_down && phase == Phase::Down)
+                        {
+                            is_down = phase == Phase::Down;
+                            (self.call.say)(Kind::MemberPhase { host: self.call.host.to_owned(), phase })?;
+                        }
                     }
                     if permission.is_none() && line.is_ready() {
                         permission = self.last_look(transaction).await;
@@ -285,7 +293,7 @@ impl Roll<'_> {
                     }
                     if first {
                         let patience = longest.saturating_sub(begun.elapsed()).max(LOST).as_secs();
-                        let why = failure.msg.lines().next().unwrap_or_default();
+                        let why = failure.cause.summary();
                         let text = format!(
                             "the connection was lost; the host continues alone; retrying for {patience} s: {why}"
                         );
@@ -333,21 +341,30 @@ impl Roll<'_> {
         let steps = self.steps();
         let which = if self.only_restarted { "" } else { ", old or new" };
         let text = format!(
-            "{host}: the outcome of {steps} is unknown: {transaction} disappeared without a receipt; was the host powered down?\n\
+            "the outcome of {steps} is unknown: {transaction} disappeared without a receipt; was the host powered down?\n\
              it will not continue: at boot systemd starts the program at {target}{which}; no other member is touched\n\
              make sure that {unit} is up (`systemctl start {unit}` on {host}, if it is down), then run the playbook again"
         );
-        Failure::new(Fault::OutcomeUnknown, text)
+        Failure::on(Fault::OutcomeUnknown, host, text)
     }
 
     fn unknown(&self, why: &str) -> Failure {
         let (host, steps) = (self.call.host, self.steps());
         let with = if self.only_restarted { "" } else { ", with the new binary or the old one" };
         let text = format!(
-            "{host}: the outcome of {steps} is unknown: {why}\n\
+            "the outcome of {steps} is unknown: {why}\n\
              the host finishes it by itself{with}; no other member is touched\n\
              when {host} is reachable again, run the playbook again"
         );
-        Failure::new(Fault::OutcomeUnknown, text)
+        Failure::on(Fault::OutcomeUnknown, host, text)
+    }
+}
+
+/// Returns the phase that the status word of a line in the transaction's log shows.
+fn phase_of(line: LogLine<'_>) -> Option<Phase> {
+    match line.text().split([' ', ':']).next()? {
+        "stopping" | "stopped" | "starting" => Some(Phase::Down),
+        "serving" => Some(Phase::Serving),
+        _ => None,
     }
 }

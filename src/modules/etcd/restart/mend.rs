@@ -78,11 +78,9 @@ async fn same_member(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<Out
     let passes_on = matches!(first, Some("sh" | "bash" | "dash" | "env" | "nice" | "ionice"));
     let argv: Vec<String> = words.into_iter().skip_while(|word| passes_on && !is_etcd(word)).collect();
     let Some(program) = argv.first().filter(|word| is_etcd(word)) else {
-        let what = format!(
-            "{unit} does not serve, and its command does not show how etcd would start\n\
-             next: restart it without this check: `quorate run restart --limit {host}`"
-        );
-        return Err(refused(host, what));
+        let what = format!("{unit} does not serve, and its command does not show how etcd would start");
+        let next = format!("restart it without this check: `quorate run restart --limit {host}`");
+        return Err(refused(host, what).with_next(next));
     };
     let cwd = Some(state.get("WorkingDirectory").trim_start_matches(['!', '-']))
         .filter(|dir| dir.starts_with('/'))
@@ -92,9 +90,9 @@ async fn same_member(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<Out
     if let Some(fault) = flags.leaves_cluster().into_iter().chain(flags.faults(Rules::built_in(), &version)).next() {
         return Err(refused(host, format!("{unit} must not start like this: {fault}")));
     }
-    let advice = "next: correct `data-dir`; if the member's data is lost, use `quorate run etcd-replace`";
+    let advice = "correct `data-dir`; if the member's data is lost, use `quorate run etcd-replace`";
     let data = Data::find(probe, cwd, &flags).await.map_err(|failure| match failure.fault {
-        Fault::Refused => Failure { msg: format!("{}\n{advice}", failure.msg), ..failure },
+        Fault::Refused => failure.with_next(advice),
         _ => failure,
     })?;
     let (own, mut versions) = (&data.identity, Vec::<Version>::new());
@@ -104,24 +102,24 @@ async fn same_member(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<Out
         let theirs = &facts.data.identity;
         if theirs.cluster != own.cluster || (theirs.member == own.member) != (facts.host() == host) || !is_listed {
             let what = format!(
-                "{unit} would start on {} as member {:x} of cluster {:x}, which does not fit what runs on {}\n{advice}",
+                "{unit} would start on {} as member {:x} of cluster {:x}, which does not fit what runs on {}",
                 data.dir,
                 own.member,
                 own.cluster,
                 facts.host()
             );
-            return Err(refused(host, what));
+            return Err(refused(host, what).with_next(advice));
         }
         versions.extend(runs.ok().map(|runs| runs.server));
     }
     if let Some(other) =
         versions.first().filter(|_| !versions.iter().any(|runs| etcd::minor_of(runs) == etcd::minor_of(&version)))
     {
-        let what = format!(
-            "{program} is {version}, but the other members run {other}\n\
-             next: put that release back; if the change is intended, `quorate run restart --limit {host}` starts the member"
+        let what = format!("{program} is {version}, but the other members run {other}");
+        let next = format!(
+            "put that release back; if the change is intended, `quorate run restart --limit {host}` starts the member"
         );
-        return Err(refused(host, what));
+        return Err(refused(host, what).with_next(next));
     }
     Ok(outcome(flags.name(), &version, &version, None))
 }
@@ -154,9 +152,10 @@ async fn wait(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<(), Failur
     .await?
     {
         After::Back => Ok(()),
-        After::Stopped => Err(Failure::new(
+        After::Stopped => Err(Failure::on(
             Fault::MemberDown,
-            format!("{}: {unit} has stopped again: see `journalctl -u {unit}` there", call.host),
+            call.host,
+            format!("{unit} has stopped again: see `journalctl -u {unit}` there"),
         )),
     }
 }

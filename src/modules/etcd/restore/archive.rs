@@ -56,7 +56,7 @@ impl Backup {
         let read = read.await.map_err(|error| Failure::new(Fault::Bug, error.to_string()))?;
         read.map_err(|failure| match &fetched {
             // The copy is gone when the message is read.
-            Some(path) => Failure { msg: failure.msg.replace(&path.display().to_string(), named), ..failure },
+            Some(path) => failure.amended(|cause| cause.what = cause.what.replace(&path.display().to_string(), named)),
             None => failure,
         })
     }

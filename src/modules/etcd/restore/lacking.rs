@@ -3,6 +3,7 @@
 use futures_util::future::join_all;
 
 use crate::etcd;
+use crate::modules::etcd::host::failures::combined;
 use crate::modules::{Call, Failure};
 
 use super::archive::Backup;
@@ -11,7 +12,7 @@ use crate::modules::etcd::host::unit::unit_on;
 use crate::modules::etcd::release::Origin;
 
 /// Returns a refusal for each host that certainly lacks the tool; a host that does not answer is reported by its other checks.
-async fn lacking(call: &Call<'_>, backup: &Backup) -> Vec<String> {
+async fn lacking(call: &Call<'_>, backup: &Backup) -> Vec<Failure> {
     if !backup.is_snapshot() || matches!(Origin::from_call(call), Ok(Origin::Releases(_))) {
         return Vec::new();
     }
@@ -25,7 +26,7 @@ async fn lacking(call: &Call<'_>, backup: &Backup) -> Vec<String> {
         let name = tool::of_snapshots(&version);
         let installed = tool::installed(&probe, &program, name, &version).await.ok()?;
         let why = "it is not on the host";
-        installed.is_none().then(|| tool::lacking(&host, name, &version, &program, why).msg)
+        installed.is_none().then(|| tool::lacking(&host, name, &version, &program, why))
     };
     join_all(call.fleet.hosts().into_iter().map(ask)).await.into_iter().flatten().collect()
 }
@@ -33,9 +34,5 @@ async fn lacking(call: &Call<'_>, backup: &Backup) -> Vec<String> {
 /// Adds the missing tools to the result of the cluster's checks, so that both are reported at once.
 pub(super) async fn with_lacking(call: &Call<'_>, backup: &Backup, found: Result<(), Failure>) -> Result<(), Failure> {
     let lacking = lacking(call, backup).await;
-    match (found, lacking.is_empty()) {
-        (found, true) => found,
-        (Ok(()), false) => Err(Failure::new(crate::events::Fault::Refused, lacking.join("\n"))),
-        (Err(failure), false) => Err(Failure { msg: format!("{}\n{}", failure.msg, lacking.join("\n")), ..failure }),
-    }
+    combined(found.err().into_iter().chain(lacking)).map_or(Ok(()), Err)
 }

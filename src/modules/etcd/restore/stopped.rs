@@ -6,6 +6,7 @@ use futures_util::future::join_all;
 use semver::Version;
 
 use crate::etcd::{self, Flags, Rules};
+use crate::modules::etcd::host::failures::{combined, followed_by};
 use crate::modules::{Call, Failure, Fleet, refused};
 use crate::remote::{Probe, RemotePath, UnitState};
 
@@ -198,9 +199,8 @@ pub(super) async fn whole_cluster(call: &Call<'_>, backup: &Backup) -> Result<BT
     }
     // Problems of the host come before those of its member: unreachable, host key, login.
     refusals.sort_by_key(|failure| failure.fault == crate::events::Fault::Refused);
-    if let Some(first) = refusals.first().cloned() {
-        let lines: Vec<&str> = refusals.iter().map(|failure| failure.msg.as_str()).collect();
-        return Err(Failure { msg: format!("{}\nnothing was changed", lines.join("\n")), ..first });
+    if let Some(failure) = combined(refusals) {
+        return Err(followed_by(failure, "nothing was changed"));
     }
     agree(&all, backup)?;
     Ok(all)
@@ -231,11 +231,13 @@ fn agree(all: &BTreeMap<String, Stopped>, backup: &Backup) -> Result<(), Failure
         if let Some(v2) = backup.manifest.v2.as_ref().filter(|_| !stopped.serves_v2()) {
             let ((name, value), keys) = (etcd::ENABLE_V2, v2.keys);
             let what = format!(
-                "the backup has {keys} keys of the v2 store, whose API {} of {} would not serve\n\
-                 next: set `{name}={value}` for its start (as an option, a variable or a line of its configuration file), then run again",
+                "the backup has {keys} keys of the v2 store, whose API {} of {} would not serve",
                 stopped.unit, stopped.version
             );
-            return Err(refused(host, what));
+            let next = format!(
+                "set `{name}={value}` for its start (as an option, a variable or a line of its configuration file), then run again"
+            );
+            return Err(refused(host, what).with_next(next));
         }
         if let Some(other) = names.insert(stopped.flags.name(), host) {
             return Err(refused(
@@ -261,7 +263,8 @@ fn agree(all: &BTreeMap<String, Stopped>, backup: &Backup) -> Result<(), Failure
     }
     if minors.len() > 1 {
         let found: Vec<String> = all.iter().map(|(host, s)| format!("{host} {}", s.version)).collect();
-        return Err(refused("the hosts", format!("have programs of different minor versions: {}", found.join(", "))));
+        let what = format!("the hosts: have programs of different minor versions: {}", found.join(", "));
+        return Err(Failure::new(crate::events::Fault::Refused, what));
     }
     Ok(())
 }

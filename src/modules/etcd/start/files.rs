@@ -122,7 +122,8 @@ pub(crate) async fn wanted(call: &Call<'_>) -> Result<Vec<Wanted>, Failure> {
         }
         let text = match (text("src"), text("content")) {
             (Some(name), _) => {
-                let path = local::find(call.playbook_dir, "files", name).map_err(|failure| wrong(failure.msg))?;
+                let path = local::find(call.playbook_dir, "files", name)
+                    .map_err(|failure| Failure::of(Fault::Input, *failure.cause))?;
                 local_text(&path).await.map_err(|error| wrong(format!("{}: {error}", path.display())))?
             }
             (None, content) => content.unwrap_or_default().to_owned(),

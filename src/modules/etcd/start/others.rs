@@ -53,7 +53,7 @@ async fn running(probe: &Probe, program: &RemotePath, group: &str, pid: u32) -> 
     const ACT: &str = "look who runs the program";
     let ran = probe.script(ACT, RUNNING, &[program.as_str(), group, &pid.to_string()], None).await?;
     if !ran.success() {
-        return Err(Failure::new(Fault::Failed, format!("{}: {ACT}: {}", probe.name(), ran.words())));
+        return Err(Failure::on(Fault::Failed, probe.name(), format!("{ACT}: {}", ran.words())));
     }
     Ok(told(&String::from_utf8_lossy(&ran.stdout)))
 }

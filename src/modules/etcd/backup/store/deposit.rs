@@ -99,7 +99,7 @@ impl Deposit {
             // The store may be gone, and the error that is reported is the first one.
             let _ =
                 tokio::time::timeout(CLEANUP, async { self.remove(self.client.list(&self.folder).await?).await }).await;
-            return Err(Failure::new(Fault::Failed, format!("{}: the backup is not in the store: {what}", host)));
+            return Err(Failure::on(Fault::Failed, host, format!("the backup is not in the store: {what}")));
         }
         removed
     }

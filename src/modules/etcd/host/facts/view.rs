@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use semver::Version;
 
 use crate::etcd::{self, Health, MemberView, Rules, Side, WalIdentity};
-use crate::events::Kind;
+use crate::events::{Fault, Kind};
+use crate::modules::etcd::host::failures::without_host;
 use crate::modules::{Call, Failure, NOT_ASKED};
 
 use super::super::certificates;
@@ -91,7 +92,7 @@ impl Facts {
         if is_unknown || view.is_ok_and(|view| view.read.is_ok() || !view.alarms.is_empty()) {
             return None;
         }
-        Some(failure.msg.trim_start_matches(&format!("{}: ", self.host())).to_owned())
+        Some(without_host(&self.host(), &failure))
     }
 
     async fn judged(&self, told: Result<MemberView, ClientError>) -> Result<MemberView, Failure> {
@@ -116,7 +117,7 @@ impl Facts {
     async fn why(&self, error: ClientError) -> Failure {
         let host = self.host();
         if error.lost() {
-            return Failure::lost(format!("{host}: {error}"));
+            return Failure { lost: true, ..Failure::on(Fault::Unreachable, &host, error.to_string()) };
         }
         // The handshake does not say which file has expired.
         if error.tls() {
