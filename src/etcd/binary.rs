@@ -91,7 +91,7 @@ pub fn unsupported_arch(uname: &str) -> Option<&'static str> {
     GO_NAMES.iter().find(|(name, _)| *name == machine).map(|(_, go)| *go).filter(|go| *go != "amd64")
 }
 
-/// Like [`unsupported_arch`], but only for versions that exit at start-up without the variable.
+/// Returns the value of [`UNSUPPORTED_ARCH`] for a machine, if the version exits at start-up without the variable.
 #[must_use]
 pub fn wants_arch(uname: &str, version: &Version) -> Option<&'static str> {
     unsupported_arch(uname).filter(|arch| match *arch {

@@ -92,7 +92,7 @@ pub fn touches(flags: &Flags, rules: &Rules, target: &Version) -> bool {
     flags.names().any(gone) || !flags.reshapes(target).is_empty() || !flags.by_both_names(rules, target).is_empty()
 }
 
-/// Like [`touches`], for a member that runs `from`: also covers options that are stricter from `target` on.
+/// Whether `target` requires changes to the options of a member that runs `from`, including options that are stricter from `target` on.
 #[must_use]
 pub fn touches_from(flags: &Flags, rules: &Rules, from: Option<&Version>, target: &Version) -> bool {
     touches(flags, rules, target) || from.is_some_and(|from| !flags.shuts_out(rules, from, target).is_empty())
@@ -104,7 +104,7 @@ pub fn rewrite(said: &[Said], rules: &Rules, target: &Version) -> Rewrite {
     rewrite_from(said, rules, None, target)
 }
 
-/// Like [`rewrite`], for a member that runs `from`: also removes options that are stricter from `target` on.
+/// Returns the changes that `target` requires of a member that runs `from`. Options that are stricter from `target` on are removed.
 #[must_use]
 pub fn rewrite_from(said: &[Said], rules: &Rules, from: Option<&Version>, target: &Version) -> Rewrite {
     let mut plan = Plan { said, target, out: Rewrite::default() };
@@ -177,8 +177,7 @@ impl<'a> Plan<'a> {
                     Becomes::Other { name: (*name).to_owned(), value: Some(format!("\"{}\"", said.value)), also: None }
                 }
                 (Some(said), Reshape::Listed(_, new)) => {
-                    let new = ((*new).to_owned(), said.value.clone());
-                    match self.other(said, new, true, None) {
+                    match self.other(said, (*new).to_owned(), said.value.clone(), true, None) {
                         Becomes::Other { name, also, .. } => {
                             Becomes::Other { name, value: Some(format!("[{}]", said.value)), also }
                         }
@@ -253,9 +252,12 @@ impl<'a> Plan<'a> {
     fn gone(&mut self, which: usize, option: &Said, gone: &Gone) {
         let becomes = match (&gone.becomes, &gone.where_true) {
             (Some(new), _) if !option.value.is_empty() => {
-                self.other(option, (new.clone(), option.value.clone()), true, gone.also.as_deref())
+                self.other(option, new.clone(), option.value.clone(), true, gone.also.as_deref())
             }
-            (None, Some(said)) if is_true(&option.value) => self.other(option, pair(said), false, None),
+            (None, Some(said)) if is_true(&option.value) => {
+                let (name, value) = pair(said);
+                self.other(option, name, value, false, None)
+            }
             (None, None) if gone.decide && option.by != By::Key => {
                 let (name, target) = (option.name.clone(), self.target.clone());
                 let why = gone.why.clone().unwrap_or_default();
@@ -272,10 +274,9 @@ impl<'a> Plan<'a> {
     }
 
     /// Returns the replacement of an option by another one, which may already be set, with an additional option if there is one.
-    fn other(&mut self, option: &Said, new: (String, String), kept: bool, also: Option<&str>) -> Becomes {
-        let (name, value) = new;
-        let also = also.map(pair).filter(|also| !self.is_said(option, also));
-        if self.is_said(option, &(name.clone(), value.clone())) {
+    fn other(&mut self, option: &Said, name: String, value: String, kept: bool, also: Option<&str>) -> Becomes {
+        let also = also.map(pair).filter(|(name, value)| !self.is_said(option, name, value));
+        if self.is_said(option, &name, &value) {
             return match also {
                 Some((name, value)) => Becomes::Other { name, value: Some(value), also: None },
                 None => Becomes::Nothing,
@@ -285,14 +286,14 @@ impl<'a> Plan<'a> {
     }
 
     /// Whether the option is already set; adds a fault if it has another value.
-    fn is_said(&mut self, option: &Said, (new, value): &(String, String)) -> bool {
+    fn is_said(&mut self, option: &Said, new: &str, value: &str) -> bool {
         let Some(found) = self.value(new) else { return false };
         if !same(found, value) {
             self.out.faults.push(RewriteFault::Both {
                 name: option.name.clone(),
                 target: self.target.clone(),
-                new: new.clone(),
-                value: value.clone(),
+                new: new.to_owned(),
+                value: value.to_owned(),
                 found: found.to_owned(),
             });
         }

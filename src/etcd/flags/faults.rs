@@ -237,7 +237,7 @@ impl Flags {
                     url.split_once('=').filter(|_| name == "initial-cluster").map_or(url.as_str(), |(_, url)| url);
                 if since::ADVERTISES_A_HOST.holds(target)
                     && name.contains("advertise")
-                    && host_of(url).is_some_and(str::is_empty)
+                    && host_as_written(url).is_some_and(str::is_empty)
                 {
                     rejected(
                         name,
@@ -245,7 +245,7 @@ impl Flags {
                         "3.4 and later exit if an advertised address has no host (etcd v3.4.13 embed/config.go, read 2026-11-28)",
                     );
                 }
-                if since::REFUSES_BRACKETED_IPV4.holds(target) && host_of(url).is_some_and(is_bracketed_ipv4) {
+                if since::REFUSES_BRACKETED_IPV4.holds(target) && host_as_written(url).is_some_and(is_bracketed_ipv4) {
                     rejected(
                         name,
                         url,
@@ -293,7 +293,7 @@ const URLS: [&str; 7] = [
 ];
 
 /// Returns the host of a URL as written, including brackets; `None` if it has none.
-fn host_of(url: &str) -> Option<&str> {
+fn host_as_written(url: &str) -> Option<&str> {
     let (_, rest) = url.split_once("://").filter(|(scheme, _)| !scheme.starts_with("unix"))?;
     let authority = rest.split('/').next().unwrap_or_default();
     Some(authority.rsplit_once(':').map_or(authority, |(host, _)| host))

@@ -134,12 +134,11 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
     at_work::wait_everywhere(call.fleet, super::unit_of(call), call.say).await?;
     let survey = survey(call.fleet, super::unit_of(call), None).await;
     let told = told(call, &survey).await?;
-    let learner = since::LEARNERS.holds(&told.version.server);
+
     let gone = replaced(call, &told, name)?;
-    let stays = |entry: &&MemberEntry| Some(entry.id) != gone;
-    let is_other = |entry: &&MemberEntry| stays(entry) && entry.peer_urls != urls;
-    let others: Vec<MemberEntry> = told.members.iter().filter(is_other).cloned().collect();
-    let there = told.members.iter().filter(stays).find(|entry| entry.peer_urls == urls);
+    let staying: Vec<&MemberEntry> = told.members.iter().filter(|entry| Some(entry.id) != gone).collect();
+    let others: Vec<MemberEntry> = staying.iter().copied().filter(|entry| entry.peer_urls != urls).cloned().collect();
+    let there = staying.iter().find(|entry| entry.peer_urls == urls);
     if let Some(known) = others.iter().find(|entry| entry.name == name) {
         let what = format!("{name} is already a member, at {}", known.peer_urls.join(", "));
         return Err(refused(call.host, what));
@@ -153,16 +152,15 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
             text: format!("{name} does not serve, or the run leaves out its host; it is not backed up or updated"),
         })?;
     }
-    let done = |changed: bool| {
-        let mut result = fact(&told, &others, name, &urls);
-        if let Some(fact) = result.get_mut("ansible_facts").and_then(|facts| facts.get_mut("etcd_added")) {
-            fact["replaces"] = json!(gone.is_some());
-        }
-        Outcome { changed, result, ..Outcome::default() }
-    };
+
+    let mut result = fact(&told, &others, name, &urls);
+    if let Some(fact) = result.get_mut("ansible_facts").and_then(|facts| facts.get_mut("etcd_added")) {
+        fact["replaces"] = json!(gone.is_some());
+    }
+    let unchanged = Outcome { result, ..Outcome::default() };
     if there.is_some() {
         // Added before, perhaps by a run that was killed.
-        return Ok(done(false));
+        return Ok(unchanged);
     }
     same_scheme(call, &others, &urls)?;
     let voters = others.iter().filter(|entry| !entry.learner).count();
@@ -173,14 +171,23 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
         accept_each_other(call, &survey).await?;
     }
     if phase != "add" {
-        return Ok(done(false));
+        return Ok(unchanged);
     }
     let (host, act) = (call.host.to_owned(), format!("add {name} to the cluster"));
     if call.change.is_none() {
         (call.say)(Kind::ActPlanned { host, act })?;
-        return Ok(done(true));
+        return Ok(Outcome { changed: true, ..unchanged });
     }
     (call.say)(Kind::ActBegins { host, act })?;
+    send_addition(&told, &urls)
+        .await
+        .map_err(|what| Failure::on(Fault::Failed, &told.facts.host(), format!("add {name}: {what}")))?;
+    Ok(Outcome { changed: true, ..unchanged })
+}
+
+/// Asks the cluster to add a member with these peer URLs, as a learner if its version has learners.
+async fn send_addition(told: &Told<'_>, urls: &[String]) -> Result<(), String> {
+    let learner = since::LEARNERS.holds(&told.version.server);
     let sent = match etcd::api(&told.version) {
         Api::V2 => told.facts.client.send("POST", "/v2/members", &json!({ "peerURLs": urls })).await,
         Api::V3 { prefix } => {
@@ -191,13 +198,13 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
             told.facts.client.send("POST", &format!("{prefix}/cluster/member/add"), &body).await
         }
     };
-    let failed = |what: String| Failure::on(Fault::Failed, &told.facts.host(), format!("add {name}: {what}"));
-    let answer = sent.map_err(|error| failed(format!("{error}; run again: it continues where it stopped")))?;
+
+    let answer = sent.map_err(|error| format!("{error}; run again: it continues where it stopped"))?;
     if !matches!(answer.status, 200 | 201) {
         let said: String = String::from_utf8_lossy(&answer.body).trim().chars().take(200).collect();
-        return Err(failed(format!("status {} `{said}`", answer.status)));
+        return Err(format!("status {} `{said}`", answer.status));
     }
-    Ok(done(true))
+    Ok(())
 }
 
 /// Checks that the new member speaks TLS with its peers if they do, and only then.
@@ -236,10 +243,6 @@ fn replaced(call: &Call<'_>, told: &Told<'_>, name: &str) -> Result<Option<u64>,
 
 /// Checks that the new member and the others will accept each other's certificates.
 async fn accept_each_other(call: &Call<'_>, survey: &Survey) -> Result<(), Failure> {
-    let read = async |probe: &Probe, path: Option<RemotePath>| match path {
-        Some(path) => probe.read(&path, PEM_CAP).await.map(Some),
-        None => Ok(None),
-    };
     let [authority, certificate] = [AUTHORITY, CERTIFICATE].map(RemotePath::from_absolute);
     // With `peer-auto-tls`, members verify no certificates.
     if survey.facts.values().flatten().all(|facts| facts.flags.peer_tls().0.is_none()) {
@@ -252,23 +255,21 @@ async fn accept_each_other(call: &Call<'_>, survey: &Survey) -> Result<(), Failu
         );
         return if has_own { Err(refused(call.host, what)) } else { Ok(()) };
     }
-    let (authority, certificate) = (read(&call.probe, authority).await?, read(&call.probe, certificate).await?);
+    let authority = read_pem(&call.probe, authority).await?;
+    let certificate = read_pem(&call.probe, certificate).await?;
     for (host, facts) in survey.facts.iter().filter(|(host, _)| *host != call.host) {
         let Ok(facts) = facts else { continue };
         let named = |option: &str| facts.flags.get(option).and_then(|path| path_of(facts, path));
         let probe = facts.client.probe();
-        let theirs = read(probe, named("peer-trusted-ca-file").or_else(|| named("peer-ca-file"))).await?;
-        let shown = read(probe, named("peer-cert-file")).await?;
-        let accepts = |authority: &Option<Vec<u8>>, certificate: &Option<Vec<u8>>| match (authority, certificate) {
-            (Some(authority), Some(certificate)) => Tls::takes_client(authority, certificate),
-            _ => true,
-        };
+        let theirs = read_pem(probe, named("peer-trusted-ca-file").or_else(|| named("peer-ca-file"))).await?;
+        let shown = read_pem(probe, named("peer-cert-file")).await?;
+
         if let Some(why) = certificate.as_ref().and_then(|pem| facts.flags.rejects(Side::Peers, pem)) {
             return Err(
                 refused(call.host, format!("{host} would reject the new member's certificate: {why}")).with_next(ALLOW)
             );
         }
-        if !accepts(&theirs, &certificate) || !accepts(&authority, &shown) {
+        if !accepts(theirs.as_deref(), certificate.as_deref()) || !accepts(authority.as_deref(), shown.as_deref()) {
             let what = format!(
                 "{host} and the new member would reject each other's certificates: `etcd_certificates` must come from the cluster's own authority"
             );
@@ -373,4 +374,15 @@ async fn promoted(told: &Told<'_>, id: u64) -> String {
         Ok(answer) => String::from_utf8_lossy(&answer.body).trim().chars().take(200).collect(),
         Err(error) => error.to_string(),
     }
+}
+
+/// Reads a PEM file, if one is named.
+async fn read_pem(probe: &Probe, path: Option<RemotePath>) -> Result<Option<Vec<u8>>, Failure> {
+    let Some(path) = path else { return Ok(None) };
+    Ok(Some(probe.read(&path, PEM_CAP).await?))
+}
+
+/// Whether an authority accepts a certificate; true if either is missing.
+fn accepts(authority: Option<&[u8]>, certificate: Option<&[u8]>) -> bool {
+    authority.zip(certificate).is_none_or(|(authority, certificate)| Tls::takes_client(authority, certificate))
 }

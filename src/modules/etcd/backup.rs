@@ -130,7 +130,8 @@ async fn back_up(call: &Call<'_>) -> Result<Outcome, Failure> {
         (call.say)(Kind::Warning { text })?;
     }
     let scratch = scratch::folder(&scratch::name(call));
-    let made = Box::pin(take(call, &change, &facts, view, &scratch, &path, size)).await;
+    let job = BackupJob { call, change: &change, facts: &facts, view: &view, scratch: &scratch, data_size: size };
+    let made = Box::pin(job.take(&path)).await;
     // Remove the scratch copy, whatever the result.
     let cleaned = change.remove(&scratch, true).await;
     let (manifest, path) = made?;
@@ -229,96 +230,149 @@ rm -rf -- "$1/$2" "$1/$2"-*
 /// may still be using a newer copy.
 const SWEEP: &str = r#"exec find "$1" -mindepth 1 -maxdepth 1 -type d -mmin +1440 -exec rm -rf -- {} +"#;
 
-async fn take(
-    call: &Call<'_>,
-    change: &Change,
-    facts: &Facts,
-    view: MemberView,
-    scratch: &RemotePath,
-    path: &Path,
+/// The backup of one member, from the copy on its host to the complete folder on the control machine.
+struct BackupJob<'j> {
+    call: &'j Call<'j>,
+    change: &'j Change,
+    facts: &'j Facts,
+    view: &'j MemberView,
+    /// The folder on the host in which the copy is made.
+    scratch: &'j RemotePath,
+    /// The size of the member's data in bytes.
+    data_size: u64,
+}
+
+/// A verified copy that has arrived on the control machine.
+struct VerifiedCopy {
+    copy: Copy,
     size: u64,
-) -> Result<(Manifest, PathBuf), Failure> {
-    let private = Attributes { mode: Some(0o700), ..Attributes::default() };
-    // No process comes back for the copies of the run that this one resumes, or of a lost call. Remove them before this call puts anything there
-    // itself.
-    let lost = (call.attempt > 1).then_some(call.run);
-    for run in call.resumes.into_iter().chain(lost) {
-        let ran = change
-            .script("remove what was left of a backup", LEFT, &[scratch::FOLDER, run, &scratch::unit(run)], None)
-            .await?;
-        if !ran.success() {
-            return Err(Failure::on(
-                Fault::Failed,
-                call.host,
-                format!("cannot remove what was left of a backup: {}", ran.words()),
-            ));
+    proof: proof::Proof,
+    v2: Option<v2_backup::V2Part>,
+}
+
+impl BackupJob<'_> {
+    /// Takes the backup, and returns its manifest and its folder.
+    async fn take(&self, path: &Path) -> Result<(Manifest, PathBuf), Failure> {
+        self.remove_leftovers().await?;
+        self.prepare_scratch().await?;
+        let partial = path.with_file_name(format!("{}.partial", self.call.host));
+        // While this lock is held, no other run treats the folder as abandoned.
+        let _written = being_written(&partial).map_err(|error| disk(&partial, &error))?;
+        let text = format!("copying and verifying {} MiB of data", self.data_size >> 20);
+        let verified = with_signs_of_life(self.call, "backup", text, Box::pin(self.copy_and_verify(&partial))).await?;
+        let manifest = self.describe(verified).await?;
+        let path = complete(&partial, path, &manifest).map_err(|e| disk(&partial, &e))?;
+        Ok((manifest, path))
+    }
+
+    /// Removes the copies of the run that this one resumes, and of a lost call: no process comes back for them.
+    async fn remove_leftovers(&self) -> Result<(), Failure> {
+        let Self { call, change, .. } = *self;
+        let lost = (call.attempt > 1).then_some(call.run);
+        for run in call.resumes.into_iter().chain(lost) {
+            let ran = change
+                .script("remove what was left of a backup", LEFT, &[scratch::FOLDER, run, &scratch::unit(run)], None)
+                .await?;
+            if !ran.success() {
+                return Err(Failure::on(
+                    Fault::Failed,
+                    call.host,
+                    format!("cannot remove what was left of a backup: {}", ran.words()),
+                ));
+            }
         }
+        Ok(())
     }
-    change.mkdir(&scratch.parent(), &private, true).await?;
-    // Left by a run that was killed; it can only belong to this run if this run is being retried.
-    change.remove(scratch, true).await?;
-    change.mkdir(scratch, &private, false).await?;
-    let swept = change.script("remove old scratch copies", SWEEP, &[scratch::FOLDER], None).await?;
-    if !swept.success() {
-        (call.say)(Kind::Warning {
-            text: format!("{}: cannot remove old scratch copies in {}: {}", call.host, scratch::FOLDER, swept.words()),
-        })?;
+
+    /// Creates an empty scratch folder, and removes old ones.
+    async fn prepare_scratch(&self) -> Result<(), Failure> {
+        let Self { call, change, scratch, .. } = *self;
+        let private = Attributes { mode: Some(0o700), ..Attributes::default() };
+        change.mkdir(&scratch.parent(), &private, true).await?;
+        // Left by a run that was killed; it can only belong to this run if this run is being retried.
+        change.remove(scratch, true).await?;
+        change.mkdir(scratch, &private, false).await?;
+        let swept = change.script("remove old scratch copies", SWEEP, &[scratch::FOLDER], None).await?;
+        if !swept.success() {
+            (call.say)(Kind::Warning {
+                text: format!(
+                    "{}: cannot remove old scratch copies in {}: {}",
+                    call.host,
+                    scratch::FOLDER,
+                    swept.words()
+                ),
+            })?;
+        }
+        Ok(())
     }
-    // An old disk still delivers 5 MiB/s under etcd's load; the backup makes three passes over the data.
-    let deadline = Duration::from_secs(120 + 3 * size / (5 << 20));
-    let partial = path.with_file_name(format!("{}.partial", call.host));
-    // While this lock is held, no other run treats the folder as abandoned.
-    let _written = being_written(&partial).map_err(|error| disk(&partial, &error))?;
-    let copied = async {
+
+    /// Copies the data, transfers the copy to the folder `partial`, and verifies it on the host.
+    async fn copy_and_verify(&self, partial: &Path) -> Result<VerifiedCopy, Failure> {
+        let Self { call, change, facts, view, scratch, data_size } = *self;
+        // An old disk still delivers 5 MiB/s under etcd's load; the backup makes three passes over the data.
+        let deadline = Duration::from_secs(120 + 3 * data_size / (5 << 20));
         match etcd::api(&view.version) {
             Api::V2 => {
                 let live = proof::count(&facts.client, &facts.host(), deadline).await?;
-                let copy = by_tool(call, change, facts, &view.version.server, scratch, deadline).await?;
-                let size = carry_off(&call.probe, &copy, &partial).await?;
+                let copy = self.copy_by_tool(deadline).await?;
+                let size = carry_off(&call.probe, &copy, partial).await?;
                 let proof = proof::open(call, change, facts, &copy.path, scratch, live, deadline).await?;
-                Ok((copy, size, proof, None))
+                Ok(VerifiedCopy { copy, size, proof, v2: None })
             }
             Api::V3 { .. } => {
-                let snapshot = snapshot::save(call, change, facts, &view, scratch, deadline).await?;
-                let size = carry_off(&call.probe, &snapshot.copy, &partial).await?;
-                let snapshot = snapshot.arrived(&partial);
-                let v2 = v2_backup::save(call, facts, &view, &partial).await?;
+                let snapshot = snapshot::save(call, change, facts, view, scratch, deadline).await?;
+                let size = carry_off(&call.probe, &snapshot.copy, partial).await?;
+                let snapshot = snapshot.arrived(partial);
+                let v2 = v2_backup::save(call, facts, view, partial).await?;
                 let proof = snapshot.prove(call, change, facts, scratch, deadline).await?;
-                Ok((snapshot.copy, size, proof, v2))
+                Ok(VerifiedCopy { copy: snapshot.copy, size, proof, v2 })
             }
         }
-    };
-    let (copy, size, proof, v2) = with_signs_of_life(
-        call,
-        "backup",
-        format!("copying and verifying {} MiB of data", size >> 20),
-        Box::pin(copied),
-    )
-    .await?;
-    let stat = call.probe.stat(&facts.data.dir, true).await?;
-    let manifest = Manifest {
-        run: call.run.to_owned(),
-        taken: jiff::Timestamp::now(),
-        host: call.host.to_owned(),
-        member: view.name,
-        member_id: format!("{:x}", view.id),
-        cluster_id: format!("{:x}", view.cluster),
-        version: view.version.server.to_string(),
-        kind: format!(
-            "{} of the running member: restores a dead cluster with etcd_restore; never use it for one member of a \
-             running cluster",
-            copy.made_by
-        ),
-        file: copy.file.to_owned(),
-        size,
-        sha256: copy.sha256,
-        owner: stat.as_ref().map(|s| format!("{}:{}", s.owner, s.group)).unwrap_or_default(),
-        mode: stat.map(|s| format!("{:04o}", s.mode)).unwrap_or_default(),
-        proof,
-        v2,
-    };
-    let path = complete(&partial, path, &manifest).map_err(|e| disk(&partial, &e))?;
-    Ok((manifest, path))
+    }
+
+    /// Runs `etcdctl backup` on a copy of the log, for releases that keep their data in the v2 store.
+    async fn copy_by_tool(&self, deadline: Duration) -> Result<Copy, Failure> {
+        let Self { call, change, facts, view, scratch, .. } = *self;
+        let version = &view.version.server;
+        let etcdctl = tool::of(call, change, &facts.program, &facts.machine, "etcdctl", version, scratch).await?;
+        let wal = facts.data.wal_dir.as_str();
+        let argv = ["/bin/sh", "-c", COPY, "quorate", etcdctl.as_str(), facts.data.dir.as_str(), scratch.as_str(), wal];
+        let options = RunOptions { deadline: Some(deadline), ..RunOptions::default() };
+        let ran = change.run(&argv, options).await?;
+        if !ran.success() {
+            return Err(Failure::on(Fault::Failed, call.host, format!("etcdctl backup: {}", ran.words())));
+        }
+        let sha256 = String::from_utf8_lossy(&ran.stdout).trim().to_owned();
+        Ok(Copy { path: scratch.join("copy.tar"), file: "copy.tar", sha256, made_by: "etcdctl backup" })
+    }
+
+    /// Returns the manifest of a copy.
+    async fn describe(&self, verified: VerifiedCopy) -> Result<Manifest, Failure> {
+        let Self { call, facts, view, .. } = *self;
+        let VerifiedCopy { copy, size, proof, v2 } = verified;
+        let stat = call.probe.stat(&facts.data.dir, true).await?;
+        Ok(Manifest {
+            run: call.run.to_owned(),
+            taken: jiff::Timestamp::now(),
+            host: call.host.to_owned(),
+            member: view.name.clone(),
+            member_id: format!("{:x}", view.id),
+            cluster_id: format!("{:x}", view.cluster),
+            version: view.version.server.to_string(),
+            kind: format!(
+                "{} of the running member: restores a dead cluster with etcd_restore; never use it for one member of a \
+                 running cluster",
+                copy.made_by
+            ),
+            file: copy.file.to_owned(),
+            size,
+            sha256: copy.sha256,
+            owner: stat.as_ref().map(|s| format!("{}:{}", s.owner, s.group)).unwrap_or_default(),
+            mode: stat.map(|s| format!("{:04o}", s.mode)).unwrap_or_default(),
+            proof,
+            v2,
+        })
+    }
 }
 
 /// Reports now and then what the work is doing.
@@ -336,27 +390,6 @@ async fn with_signs_of_life<T>(
         let (host, act, text) = (call.host.to_owned(), act.to_owned(), text.clone());
         (call.say)(Kind::Progress { host, act, text, done: None, total: None })?;
     }
-}
-
-/// Runs `etcdctl backup` on a copy of the log, for releases that keep their data in the v2 store.
-async fn by_tool(
-    call: &Call<'_>,
-    change: &Change,
-    facts: &Facts,
-    version: &semver::Version,
-    scratch: &RemotePath,
-    deadline: Duration,
-) -> Result<Copy, Failure> {
-    let etcdctl = tool::of(call, change, (&facts.program, &facts.machine), "etcdctl", version, scratch).await?;
-    let wal = facts.data.wal_dir.as_str();
-    let argv = ["/bin/sh", "-c", COPY, "quorate", etcdctl.as_str(), facts.data.dir.as_str(), scratch.as_str(), wal];
-    let options = RunOptions { deadline: Some(deadline), ..RunOptions::default() };
-    let ran = change.run(&argv, options).await?;
-    if !ran.success() {
-        return Err(Failure::on(Fault::Failed, call.host, format!("etcdctl backup: {}", ran.words())));
-    }
-    let sha256 = String::from_utf8_lossy(&ran.stdout).trim().to_owned();
-    Ok(Copy { path: scratch.join("copy.tar"), file: "copy.tar", sha256, made_by: "etcdctl backup" })
 }
 
 fn disk(path: &Path, error: &std::io::Error) -> Failure {

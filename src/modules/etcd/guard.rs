@@ -1,6 +1,7 @@
 //! The guard of a rolling play over etcd: it chooses the next host and decides whether its member may stop now.
 
 mod any_task;
+mod around;
 mod clusters;
 mod gate_rule;
 mod mending;

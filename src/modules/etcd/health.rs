@@ -89,7 +89,7 @@ impl Module for EtcdHealth {
                     let after_a_stop = fault_by_quorum(serving(view), view.hosts.len());
                     let fault = look.fault(call.fleet, after_a_stop);
                     let not_reached = look.lost.clone().map(|lost| unfinished(lost, finishes));
-                    return Err(not_reached.unwrap_or_else(|| too_late(&look, goal, &reason, (limit, fault))));
+                    return Err(not_reached.unwrap_or_else(|| too_late(&look, goal, &reason, limit, fault)));
                 }
                 if reason != said {
                     said.clone_from(&reason);
@@ -238,7 +238,7 @@ fn unfinished(lost: Failure, goal: Option<(u64, u64)>) -> Failure {
     followed_by(Failure::of(Fault::ForwardOnly, *lost.cause), &text)
 }
 
-fn too_late(look: &Look, goal: Option<(u64, u64)>, reason: &str, (limit, fault): (Duration, Fault)) -> Failure {
+fn too_late(look: &Look, goal: Option<(u64, u64)>, reason: &str, limit: Duration, fault: Fault) -> Failure {
     let waited = limit.as_secs();
     let view = &look.view;
     let (sound, of) = (serving(view), view.hosts.len());
@@ -296,7 +296,7 @@ mod tests {
 
     #[test]
     fn a_member_that_cannot_be_asked_and_a_host_without_one_are_not_called_down() {
-        let late = |look: &Look, fault| too_late(look, None, "reason", (SOUND, fault));
+        let late = |look: &Look, fault| too_late(look, None, "reason", SOUND, fault);
         let not_known = late(&look(3, true), Fault::Unreachable);
         assert_eq!(not_known.fault, Fault::Unreachable);
         let said = "the members on h3 could not be asked, which does not mean that they are down\nh3: forwarding is forbidden\n";

@@ -1,6 +1,7 @@
 //! A member as it is installed and runs on its host: its process, unit, options, data, certificates and programs.
 
 pub(crate) mod certificates;
+pub(crate) mod command;
 pub(crate) mod config_file;
 pub(crate) mod data;
 pub(crate) mod facts;

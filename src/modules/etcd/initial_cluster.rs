@@ -47,7 +47,7 @@ async fn update(call: &Call<'_>) -> Result<Outcome, Failure> {
     let current = initial_cluster(&view.members, "", &[]);
     let set = |text: &str| text.split(',').map(|one| one.trim().to_owned()).collect::<BTreeSet<String>>();
     let is_current = |text: &str| set(text) == set(&current);
-    let changed = match with_option(&call.probe, &facts, ("initial-cluster", &current), &is_current).await? {
+    let changed = match with_option(&call.probe, &facts, "initial-cluster", &current, &is_current).await? {
         Ok(changed) => changed,
         Err(why) => {
             // An existing member ignores the option, so this is no reason to fail.

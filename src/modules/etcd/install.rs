@@ -155,7 +155,7 @@ async fn install(call: &Call<'_>) -> Result<Outcome, Failure> {
         return Ok(Outcome { changed: true, result, ..Outcome::default() });
     };
     (call.say)(Kind::ActBegins { host, act })?;
-    put(call, change, &data, (&binaries, &missing)).await?;
+    put(call, change, &data, &binaries, &missing).await?;
     Ok(Outcome { changed: true, result, ..Outcome::default() })
 }
 
@@ -235,7 +235,8 @@ async fn put(
     call: &Call<'_>,
     change: &Change,
     data: &str,
-    (binaries, files): (&[(RemotePath, Binary)], &[File]),
+    binaries: &[(RemotePath, Binary)],
+    files: &[File],
 ) -> Result<(), Failure> {
     let owned = |owner: &str, mode: u32| {
         let owner = Some(owner.to_owned());

@@ -143,11 +143,11 @@ async fn roll(call: &Call<'_>) -> Result<Outcome, Failure> {
     };
     // Neither needs the other's result, so the member's turn is shorter. The answer of `may` holds only for a moment: the host asks for permission again
     // right before the stop.
-    let staged = Box::pin(look.is_ready(call, &files, (&from, &to)));
+    let staged = Box::pin(look.is_ready(call, &files, &from, &to));
     let may = Box::pin(async {
         let seen = look.survey.still_may_stop(call.host, call.flag("accept_downtime")).await?;
         let hop = peers::Hop { from: &from, to: &to, back: way_back };
-        peers::reach_each_other(call, &look.survey, (&seen, &look.sent), &look.place, hop).await?;
+        peers::reach_each_other(call, &look.survey, &seen, &look.sent, &look.place, hop).await?;
         Ok::<_, Failure>(seen)
     });
     let (staged, seen) = tokio::join!(staged, may);
@@ -164,7 +164,7 @@ async fn roll(call: &Call<'_>) -> Result<Outcome, Failure> {
         let done = Outcome { changed: true, diff, ..outcome(&look.view.name, &from, &to, None) };
         return Ok(with_lines(done, rewritten));
     };
-    let roll = look.into_roll(call, change, seen, files, (from, to), way_back);
+    let roll = look.into_roll(call, change, seen, files, peers::Hop { from: &from, to: &to, back: way_back });
     Box::pin(roll.run()).await.map(|outcome| with_lines(Outcome { diff, ..outcome }, rewritten))
 }
 
@@ -202,17 +202,17 @@ impl Roll<'_> {
 
     pub(super) async fn run(self) -> Result<Outcome, Failure> {
         let act = act(&self.facts.unit, self.swapped.then_some((&self.from, &self.to)), &self.files);
-        let mut tries = 0;
+        let mut attempts = 0;
         loop {
             // Each retry is another transaction, with a folder of its own.
-            let name = if tries == 0 { self.transaction.clone() } else { transaction_name(self.call, &self.to) };
+            let name = if attempts == 0 { self.transaction.clone() } else { transaction_name(self.call, &self.to) };
             let transaction = self.transaction(name).await?;
             (self.call.say)(Kind::ActBegins { host: self.host().to_owned(), act: act.clone() })?;
             self.begin(&transaction).await?;
             let watched = self.watch(&transaction, &self.to).await?;
-            tries += 1;
+            attempts += 1;
             companions::tell_left_down(self.call, &self.facts.unit, &watched.receipt)?;
-            let (last, host) = (tries == permission::TRIES, self.host());
+            let (last, host) = (attempts == permission::ATTEMPTS, self.host());
             let text = match watched.against {
                 Some(against) if last => return Err(against),
                 Some(against) => {

@@ -86,7 +86,7 @@ impl Module for EtcdPath {
             options(&call, &survey, &rules, &steps).await?;
             for facts in survey.facts.values().flatten() {
                 for step in &steps {
-                    auth_hop::allowed(&call, &rules, facts, (&step.from, &step.to)).await?;
+                    auth_hop::allowed(&call, &rules, facts, &step.from, &step.to).await?;
                 }
             }
             if let Some(text) =
@@ -261,7 +261,7 @@ async fn snapshots(call: &Call<'_>, survey: &Survey, rules: &Rules, steps: &[Ste
         let Ok(facts) = facts else { continue };
         let probe = call.fleet.probe(host).await?;
         let judged = match often::more_often(facts) {
-            Ok(own) => judge_own(call, &probe, facts, (rules, &first.from), own).await,
+            Ok(own) => judge_own(call, &probe, facts, rules, &first.from, own).await,
             Err(failure) => Err(failure),
         };
         match judged {
@@ -302,7 +302,7 @@ async fn options(call: &Call<'_>, survey: &Survey, rules: &Rules, steps: &[Step]
                 let (name, value) = ENABLE_V2;
                 faults.push(refused(host, format!("`{name}={value}` must be set to keep the v2 API in {}", step.to)));
             }
-            for fault in next_start::faults(&facts.flags, &next, rules, (Some(&step.from), &step.to)) {
+            for fault in next_start::faults(&facts.flags, &next, rules, Some(&step.from), &step.to) {
                 if told.insert(fault.subject().to_owned()) {
                     faults.push(refused(host, fault));
                 }

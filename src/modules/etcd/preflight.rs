@@ -84,13 +84,14 @@ async fn preflight(call: &Call<'_>) -> Result<Outcome, Failure> {
     if version != target {
         let rules = rules(call)?;
         judged(call, &rules, &version, &target).map_err(|refusal| refused(call.host, refusal))?;
-        auth_hop::allowed(call, &rules, &facts, (&version, &target)).await?;
+        auth_hop::allowed(call, &rules, &facts, &version, &target).await?;
     }
     let clock = outlook::say(call).await?;
-    for text in certificates::hold(&call.probe, &facts, clock, Some((&version, &last(call, &target)))).await? {
+    let upgrade = certificates::FromTo { from: &version, to: &last(call, &target) };
+    for text in certificates::hold(&call.probe, &facts, clock, Some(upgrade)).await? {
         (call.say)(Kind::Warning { text })?;
     }
-    certificates::tell_addresses(call, &facts, &view, (&version, &last(call, &target))).await?;
+    certificates::tell_addresses(call, &facts, &view, upgrade).await?;
     let hop = Hop::from(&version, &target);
     self::unit(call, &facts, &target)?;
     companions::tell(call, &facts).await?;
@@ -113,7 +114,7 @@ async fn preflight(call: &Call<'_>) -> Result<Outcome, Failure> {
     let mut to_stage = 0;
     if let Some(binary) = &binary {
         same_program(call, &place).await?;
-        stage::prove(&call.probe, &facts, (&place.target, &place.target), &version).await?;
+        stage::prove(&call.probe, &facts, &place.target, &place.target, &version).await?;
         others::program_is_its_own(&call.probe, &facts).await?;
         let tools = Tool::find(call, &facts, &target).await?;
         let parts = stage::missing(&call.probe, stage::parts(&place, binary, &tools)).await?;
@@ -172,7 +173,7 @@ pub(super) fn options(call: &Call<'_>, facts: &Facts, next: &Flags, hop: Hop<'_>
         return Err(refused(call.host, fault));
     }
     let rules = rules(call)?;
-    let faults = next_start::faults(&facts.flags, next, &rules, (hop.from, hop.to));
+    let faults = next_start::faults(&facts.flags, next, &rules, hop.from, hop.to);
     if faults.is_empty() || has_files(call) || is_due(call, facts, &rules, hop) {
         return Ok(());
     }

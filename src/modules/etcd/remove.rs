@@ -13,8 +13,8 @@ use crate::transport::BoxFuture;
 
 use super::cluster::at_work;
 use super::cluster::survey::{PAUSE, Survey, survey};
+use super::host::command::next_command;
 use super::host::facts::Facts;
-use super::host::next_start::next_command;
 use super::host::seen::Seen;
 use super::host::unit::unit_on;
 use super::{LOCK, UNIT};
@@ -228,7 +228,7 @@ async fn host_called(call: &Call<'_>, unit: &str, name: &str) -> Option<String> 
         let Ok(probe) = call.fleet.probe(&host).await else { continue };
         let Ok(unit) = unit_on(call.fleet, &probe, unit).await else { continue };
         let Ok(state) = probe.unit(&unit).await else { continue };
-        let command = next_command((&probe, &Seen::default()), &unit, &state).await;
+        let command = next_command(&probe, &Seen::default(), &unit, &state).await;
         if command.is_ok_and(|(argv, environment)| etcd::Flags::from_process(&argv, &environment).name() == name) {
             return Some(host);
         }

@@ -170,7 +170,7 @@ async fn look(call: &Call<'_>, round: Round, folder: &Path) -> Result<Found, Fai
     let program = format!("/proc/{}/exe", facts.pid);
     let version = version_of(&call.probe, &program, facts.flags.get("unsupported-arch")).await?;
     let reads_again = since::RELOADS_CERTIFICATES.holds(&version);
-    let newer = newer(&call.probe, &facts, slots.iter().map(|slot| slot.path.as_str())).await?;
+    let newer = newer(&call.probe, facts.running_unit(), slots.iter().map(|slot| slot.path.as_str())).await?;
     let matters = |slot: &&Slot| slot.authorities || !reads_again;
     let is_newer = |slot: &Slot| newer.iter().any(|path| path == slot.path.as_str());
     let restart = slots.iter().filter(matters).any(|slot| slot.differs() || is_newer(slot));
@@ -219,7 +219,7 @@ async fn others_agree(call: &Call<'_>, found: &Found, round: Round, folder: &Pat
             continue;
         }
         let Some(trusted) = slots.iter().find(|slot| slot.is_trusted_by_peers()) else { continue };
-        let unread = newer(probe, facts, std::iter::once(trusted.path.as_str())).await?;
+        let unread = newer(probe, facts.running_unit(), std::iter::once(trusted.path.as_str())).await?;
         if shown.is_some_and(|shown| !Tls::takes_client(trusted.text().as_bytes(), shown.as_bytes()))
             || !unread.is_empty()
         {

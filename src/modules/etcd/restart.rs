@@ -91,7 +91,7 @@ async fn restart(call: &Call<'_>) -> Result<Outcome, Failure> {
     let unread = call.probe.unread_drop_ins(&facts.state).await?;
     let reload = facts.state.needs_daemon_reload() || !unread.is_empty();
     if reload {
-        judge_unread(&call.probe, &facts, (Rules::built_in(), &version), unread).await?;
+        judge_unread(&call.probe, &facts, Rules::built_in(), &version, unread).await?;
     } else {
         same_member(call, &facts, &version).await?;
     }

@@ -124,11 +124,11 @@ async fn stage(call: &Call<'_>) -> Result<Outcome, Failure> {
         let (clean, known) = tokio::join!(
             Box::pin(async {
                 match &call.change {
-                    Some(change) => v2_entries::no_content(call, change, (&facts, &next), &tools, &version).await,
+                    Some(change) => v2_entries::no_content(call, change, &facts, &next, &tools, &version).await,
                     None => Ok(false),
                 }
             }),
-            Box::pin(usage::compare(call, [&facts.flags, &next], (&rules, &version), &facts, &place)),
+            Box::pin(usage::compare(call, [&facts.flags, &next], &rules, &version, &facts, &place)),
         );
         let clean = match (clean, &call.change) {
             (Err(failure), _) if failure.fault == Fault::Refused && !missing.is_empty() => {
@@ -221,7 +221,7 @@ async fn prove_all<'p>(
     parts: impl Iterator<Item = &'p Part<'p>>,
     version: &semver::Version,
 ) -> Result<(), Failure> {
-    let each = parts.map(|(place, _)| prove(probe, facts, (&place.target, &place.staged), version));
+    let each = parts.map(|(place, _)| prove(probe, facts, &place.target, &place.staged, version));
     join_all(each).await.into_iter().collect()
 }
 
@@ -297,7 +297,8 @@ exec "$2" version
 pub(super) async fn prove(
     probe: &Probe,
     facts: &Facts,
-    (target, staged): (&RemotePath, &RemotePath),
+    target: &RemotePath,
+    staged: &RemotePath,
     version: &semver::Version,
 ) -> Result<(), Failure> {
     let is_etcd = *target == facts.program;

@@ -57,7 +57,7 @@ pub(super) fn complete(partial: &Path, path: &Path, manifest: &Manifest) -> std:
 
 /// Creates the folder and locks it (flock). Until it is locked, another run may treat it as abandoned and remove it; then it is created again.
 pub(super) fn being_written(partial: &Path) -> std::io::Result<File> {
-    const TRIES: u8 = 100;
+    const ATTEMPTS: u8 = 100;
     let locked = || {
         std::fs::create_dir_all(partial)?;
         let folder = File::open(partial)?;
@@ -66,7 +66,7 @@ pub(super) fn being_written(partial: &Path) -> std::io::Result<File> {
         if std::fs::metadata(partial)?.ino() == own { Ok(folder) } else { Err(ErrorKind::NotFound.into()) }
     };
     let gone = |made: &std::io::Result<File>| made.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound);
-    (1..TRIES).map(|_| locked()).find(|made| !gone(made)).unwrap_or_else(locked)
+    (1..ATTEMPTS).map(|_| locked()).find(|made| !gone(made)).unwrap_or_else(locked)
 }
 
 /// Returns the lock of an unfinished backup that no process writes to any more; hold it until the backup is removed.

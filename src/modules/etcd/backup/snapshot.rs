@@ -103,11 +103,11 @@ pub(crate) async fn save(
     scratch: &RemotePath,
     deadline: Duration,
 ) -> Result<Snapshot, Failure> {
-    let (version, of) = (view.version.server.clone(), (&facts.program, facts.machine.as_str()));
-    let etcdctl = tool::of(call, change, of, "etcdctl", &version, scratch).await?;
+    let version = view.version.server.clone();
+    let etcdctl = tool::of(call, change, &facts.program, &facts.machine, "etcdctl", &version, scratch).await?;
     let tool = match tool::of_snapshots(&version) {
         "etcdctl" => etcdctl.clone(),
-        other => tool::of(call, change, of, other, &version, scratch).await?,
+        other => tool::of(call, change, &facts.program, &facts.machine, other, &version, scratch).await?,
     };
     let file = scratch.join(FILE);
     let endpoint = facts.tool_url();

@@ -24,7 +24,8 @@ pub(crate) async fn allowed(
     call: &Call<'_>,
     rules: &Rules,
     facts: &Facts,
-    (from, to): (&Version, &Version),
+    from: &Version,
+    to: &Version,
 ) -> Result<(), Failure> {
     if !facts.client.has_auth() {
         return Ok(());

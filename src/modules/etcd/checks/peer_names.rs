@@ -13,13 +13,13 @@ pub(crate) const ALLOW: &str =
 /// Checks that a member which starts with the options `next` and all other members accept each other.
 pub(crate) async fn are_allowed(survey: &Survey, own: &Facts, next: &Flags) -> Result<(), Failure> {
     for other in survey.facts.values().flatten().filter(|other| other.host() != own.host()) {
-        is_accepted((own, next), (&other.host(), &other.flags)).await?;
-        is_accepted((other, &other.flags), (&own.host(), next)).await?;
+        is_accepted(own, next, &other.host(), &other.flags).await?;
+        is_accepted(other, &other.flags, &own.host(), next).await?;
     }
     Ok(())
 }
 
-async fn is_accepted((facts, flags): (&Facts, &Flags), (peer, of_peer): (&str, &Flags)) -> Result<(), Failure> {
+async fn is_accepted(facts: &Facts, flags: &Flags, peer: &str, of_peer: &Flags) -> Result<(), Failure> {
     if of_peer.allowed_names(Side::Peers).is_empty() {
         return Ok(());
     }

@@ -49,9 +49,11 @@ tr -s '\000-\037' '\n' <"$1/member/snap/$last" | LC_ALL=C grep -a -o '"Path":"/1
 pub(crate) async fn none(
     call: &Call<'_>,
     change: &Change,
-    (facts, next): (&Facts, &Flags),
+    facts: &Facts,
+    next: &Flags,
     tools: &[Tool],
-    (from, to): (&Version, &Version),
+    from: &Version,
+    to: &Version,
 ) -> Result<(), Failure> {
     if !leaves_v2_behind(from, to) {
         return Ok(());
@@ -78,7 +80,8 @@ pub(crate) async fn none(
 pub(crate) async fn no_content(
     call: &Call<'_>,
     change: &Change,
-    (facts, next): (&Facts, &Flags),
+    facts: &Facts,
+    next: &Flags,
     tools: &[Tool],
     to: &Version,
 ) -> Result<bool, Failure> {
@@ -179,7 +182,7 @@ async fn looked(
     }
     let scratch = folder(scratch::name(call));
     let there = tools.iter().find_map(|tool| tool.there(ETCDUTL, version));
-    let said = look(call, change, (facts, version), there, &scratch).await;
+    let said = look(call, change, facts, version, there, &scratch).await;
     let cleaned = change.remove(&scratch, true).await;
     let said = match said {
         Err(failure) if failure.fault == Fault::Unreachable => return Err(failure),
@@ -206,7 +209,8 @@ enum Said {
 async fn look(
     call: &Call<'_>,
     change: &Change,
-    (facts, version): (&Facts, &Version),
+    facts: &Facts,
+    version: &Version,
     there: Option<&RemotePath>,
     scratch: &RemotePath,
 ) -> Result<Said, Failure> {
@@ -214,10 +218,7 @@ async fn look(
     change.mkdir(scratch, &private, true).await?;
     let etcdutl = match there {
         Some(path) => path.clone(),
-        None => {
-            let of = (&facts.program, facts.machine.as_str());
-            tool::of(call, change, of, ETCDUTL, version, scratch).await?
-        }
+        None => tool::of(call, change, &facts.program, &facts.machine, ETCDUTL, version, scratch).await?,
     };
     let copy = scratch.join("copy");
     let args = [etcdutl.as_str(), facts.data.dir.as_str(), facts.data.wal_dir.as_str(), copy.as_str()];

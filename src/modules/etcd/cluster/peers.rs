@@ -42,7 +42,8 @@ pub(crate) async fn sent_by_now(survey: &Survey, host: &str, to: &Version) -> Se
 pub(crate) async fn reach_each_other(
     call: &Call<'_>,
     survey: &Survey,
-    (seen, earlier): (&ClusterView, &Sent),
+    seen: &ClusterView,
+    earlier: &Sent,
     place: &Installed,
     hop: Hop<'_>,
 ) -> Result<(), Failure> {

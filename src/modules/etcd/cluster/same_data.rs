@@ -13,7 +13,7 @@ use super::key_hash::{self, Told};
 use super::survey::{PAUSE, Survey};
 
 /// The number of looks. A compaction reaches all members within one heartbeat; ten looks with pauses in between take five seconds.
-const TRIES: u32 = 10;
+const ATTEMPTS: u32 = 10;
 
 /// In a request, the newest revision that the member has.
 const NEWEST: u64 = 0;
@@ -47,7 +47,7 @@ impl SameData {
 /// The cause: the keys differ, or a member did not report its hash.
 pub(crate) async fn same_data(survey: &Survey) -> Result<SameData, Cause> {
     let mut why = String::new();
-    for _ in 0..TRIES {
+    for _ in 0..ATTEMPTS {
         match once(survey).await? {
             Once::Known(known) => return Ok(known),
             Once::Compared(_, Sameness::Same) => return Ok(SameData::Same),

@@ -80,7 +80,7 @@ pub(crate) fn fault_of(view: &ClusterView) -> Fault {
 }
 
 /// A look at all members and, if a host was unreachable, its failure: then its member's state is unknown.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Look {
     pub(crate) view: ClusterView,
     pub(crate) lost: Option<Failure>,
@@ -97,7 +97,38 @@ pub(crate) fn may_stop_from_now(fleet: &dyn Fleet) {
     fleet.kept().of::<MayHaveStopped>().0.store(true, Ordering::Relaxed);
 }
 
+/// What one member has answered, or why it has not.
+struct MemberAnswer {
+    host: String,
+    view: Result<MemberView, Failure>,
+}
+
 impl Look {
+    fn of(answers: Vec<MemberAnswer>, took: Duration) -> Self {
+        let mut look = Self::default();
+        look.view.took = took;
+        for MemberAnswer { host, view } in answers {
+            if let Err(failure) = &view {
+                look.note_failure(&host, failure);
+            }
+            let view = view.map_err(|failure| without_host(&host, &failure));
+            look.view.hosts.insert(host, view);
+        }
+        look
+    }
+
+    fn note_failure(&mut self, host: &str, failure: &Failure) {
+        if is_lost(failure) && self.lost.is_none() {
+            self.lost = Some(failure.clone());
+        }
+        if is_misled(failure) {
+            self.view.misled.insert(host.to_owned());
+        }
+        if is_not_asked(failure) {
+            self.not_asked.insert(host.to_owned());
+        }
+    }
+
     /// Returns what a "no" after this look means for the operator; `fault` is what it means after a stop, when a quorum that is not known to hold
     /// counts as lost.
     pub(crate) fn fault(&self, fleet: &dyn Fleet, fault: Fault) -> Fault {
@@ -175,13 +206,8 @@ impl<T: Clone> Joint<T> {
 
 /// Gathers the facts of every host of the fleet, except the one whose facts are known.
 pub(crate) async fn survey(fleet: &dyn Fleet, unit: &str, known: Option<&Facts>) -> Survey {
-    let ask = |host: String| async move {
-        match known.filter(|facts| facts.host() == host) {
-            Some(facts) => (host, Ok(facts.clone())),
-            None => gathered(fleet, unit, host).await,
-        }
-    };
-    let facts = join_all(fleet.hosts().into_iter().map(ask)).await.into_iter().collect();
+    let each = fleet.hosts().into_iter().map(|host| known_or_gathered(fleet, unit, host, known));
+    let facts = join_all(each).await.into_iter().collect();
     Survey::around(facts, Vec::new())
 }
 
@@ -190,6 +216,19 @@ pub(crate) async fn joint_survey(fleet: &dyn Fleet, unit: &str) -> Survey {
     let all = fleet.kept().of::<Joint<BTreeMap<String, Result<Facts, Failure>>>>();
     let facts = all.of(unit, async { survey(fleet, unit, None).await.facts }).await;
     Survey { joint: Some((unit.to_owned(), fleet.kept().of())), ..Survey::around(facts, Vec::new()) }
+}
+
+/// Gathers the facts of one host, unless they are the known ones.
+async fn known_or_gathered(
+    fleet: &dyn Fleet,
+    unit: &str,
+    host: String,
+    known: Option<&Facts>,
+) -> (String, Result<Facts, Failure>) {
+    match known.filter(|facts| facts.host() == host) {
+        Some(facts) => (host, Ok(facts.clone())),
+        None => gathered(fleet, unit, host).await,
+    }
 }
 
 /// Gathers the facts of one host, by its name.
@@ -219,8 +258,8 @@ impl Survey {
 
     /// Returns the survey with clients that report a lost connection at once.
     pub(crate) fn once(self) -> Self {
-        let once = |(host, facts): (String, Result<Facts, Failure>)| (host, facts.map(Facts::once));
-        Self { facts: self.facts.into_iter().map(once).collect(), ..self }
+        let facts = self.facts.into_iter().map(|(host, facts)| (host, facts.map(Facts::once))).collect();
+        Self { facts, ..self }
     }
 
     /// Queries every member now.
@@ -255,54 +294,19 @@ impl Survey {
     }
 
     async fn all_reached(&self) -> Look {
-        let begun = Instant::now();
-        let ask = |(host, facts): (&String, &Result<Facts, Failure>)| {
-            let (host, facts) = (host.clone(), facts.clone());
-            async move {
-                let told = match facts {
-                    Ok(facts) => facts.view().await,
-                    Err(failure) => Err(failure),
-                };
-                (host, told)
-            }
-        };
-        let stranger = |(name, client): &(String, Option<Client>)| {
-            let (name, client) = (name.clone(), client.clone());
-            async move {
-                let told = match client {
-                    Some(client) => client.view().await.map_err(|error| match error.refused() {
-                        true => refused(
-                            &name,
-                            format!("it is not running, or {} cannot connect to {}", client.host(), client.url()),
-                        ),
-                        false => refused(&name, error),
-                    }),
-                    None => Err(refused(
-                        &name,
-                        "it has no address for clients that another host could ask; add its host to the inventory",
-                    )),
-                };
-                let told = told.map_err(|failure| self.stopped.get(&name).cloned().unwrap_or(failure));
-                (name, told)
-            }
-        };
-        let (mut told, others) =
-            tokio::join!(join_all(self.facts.iter().map(ask)), join_all(self.strangers.iter().map(stranger)));
-        told.extend(others);
-        let took = begun.elapsed();
-        let lost = told.iter().find_map(|(_, told)| told.as_ref().err().filter(|failure| is_lost(failure))).cloned();
-        let misled = |(host, told): &(String, Result<MemberView, Failure>)| {
-            told.as_ref().err().is_some_and(is_misled).then(|| host.clone())
-        };
-        let misled = told.iter().filter_map(misled).collect();
-        let not_asked = |(_, told): &&(String, Result<MemberView, Failure>)| told.as_ref().is_err_and(is_not_asked);
-        let not_asked = told.iter().filter(not_asked).map(|(host, _)| host.clone()).collect();
-        let words = |(host, told): (String, Result<MemberView, Failure>)| {
-            let told = told.map_err(|failure| without_host(&host, &failure));
-            (host, told)
-        };
-        let view = ClusterView { hosts: told.into_iter().map(words).collect(), misled, took };
-        Look { view, lost, not_asked }
+        let started = Instant::now();
+        let on_hosts = join_all(self.facts.iter().map(|(host, facts)| ask_on_host(host, facts)));
+        let strangers = join_all(self.strangers.iter().map(|(name, client)| self.ask_stranger(name, client.as_ref())));
+        let (mut answers, of_strangers) = tokio::join!(on_hosts, strangers);
+        answers.extend(of_strangers);
+        Look::of(answers, started.elapsed())
+    }
+
+    /// Queries a member through the host of another one.
+    async fn ask_stranger(&self, name: &str, client: Option<&Client>) -> MemberAnswer {
+        let view = view_from_afar(client).await;
+        let view = view.map_err(|why| self.stopped.get(name).cloned().unwrap_or_else(|| refused(name, why)));
+        MemberAnswer { host: name.to_owned(), view }
     }
 
     /// Looks until the host's member may stop, as long as the obstacle may pass; returns the look that allowed it.
@@ -331,7 +335,7 @@ impl Survey {
         }
     }
 
-    /// Like `may_stop`, but in the host's own turn, after the guard's permission: a member that went down since must be reported.
+    /// Looks until the member may stop, in the host's own turn and after the guard's permission: a member that went down since must be reported.
     ///
     /// # Errors
     /// The remaining obstacle, with the state of the cluster.
@@ -339,7 +343,7 @@ impl Survey {
         self.may_stop_within(host, accept_downtime, Duration::MAX).await
     }
 
-    /// Like `still_may_stop`, but gives up after `longest`.
+    /// Looks until the member may stop, in the host's own turn, but gives up after `longest`.
     ///
     /// # Errors
     /// As [`Survey::still_may_stop`].
@@ -362,7 +366,8 @@ impl Survey {
     }
 
     async fn asked(&self, host: &str, accept_downtime: bool, longest: Duration) -> Result<ClusterView, Box<Against>> {
-        let (begun, mut patience) = (Instant::now(), Patience::new());
+        let begun = Instant::now();
+        let mut patience = Patience::new();
         loop {
             let look = self.reached().await;
             let over = patience.is_over(&look.view, true) || begun.elapsed() > longest;
@@ -402,6 +407,25 @@ impl Survey {
     pub(crate) fn unreachable(&self) -> Option<&Failure> {
         self.facts.values().filter_map(|facts| facts.as_ref().err()).find(|failure| is_lost(failure))
     }
+}
+
+/// Queries a member through its own host.
+async fn ask_on_host(host: &str, facts: &Result<Facts, Failure>) -> MemberAnswer {
+    let view = match facts {
+        Ok(facts) => facts.view().await,
+        Err(failure) => Err(failure.clone()),
+    };
+    MemberAnswer { host: host.to_owned(), view }
+}
+
+/// Returns the view that a client on another host gets, or why it gets none.
+async fn view_from_afar(client: Option<&Client>) -> Result<MemberView, String> {
+    let client =
+        client.ok_or("it has no address for clients that another host could ask; add its host to the inventory")?;
+    client.view().await.map_err(|error| match error.refused() {
+        true => format!("it is not running, or {} cannot connect to {}", client.host(), client.url()),
+        false => error.to_string(),
+    })
 }
 
 /// Whether the failure is the host's and not its member's: then the member's state is unknown.

@@ -1,13 +1,10 @@
 //! The guard for tasks of any kind. Members are found by their program or unit. The guard queries members through their own hosts, as in a rolling
 //! play, if the run has connected to these hosts; it queries all other members of the cluster through the host of a member that answers.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use futures_util::future::join_all;
-use serde_json::Value;
-
-use crate::etcd::{self, CatchUp, ClusterView, Health, Lag, MemberEntry, NotNow};
+use crate::etcd::{self, CatchUp, ClusterView, Health, Lag, NotNow};
 use crate::events::{Fault, Kind};
 use crate::modules::guard::jobs::is_changing;
 use crate::modules::guard::shutdowns::warn;
@@ -17,11 +14,11 @@ use crate::modules::{Failure, Fleet};
 use crate::remote::{GateRule, Probe, UnitState};
 use crate::transport::BoxFuture;
 
+use super::around::{Around, OfHosts, is_on};
 use super::{EtcdGuard, accepted_alarm, gate_rule, mending, shared_lock, verdict};
 use crate::modules::etcd::cluster::at_work;
 use crate::modules::etcd::cluster::broken::{Broken, Mending};
 use crate::modules::etcd::cluster::survey::{Look, PAUSE, Patience, Survey, fault_of, is_lost, may_stop_from_now};
-use crate::modules::etcd::host::facts::{Facts, is_not_asked};
 use crate::modules::etcd::host::unit::{PROGRAMS, named};
 use crate::modules::etcd::member::{Times, at_end};
 
@@ -91,108 +88,6 @@ impl AnyTask for EtcdGuard {
     }
 }
 
-/// A cluster as seen by one of its members.
-pub(super) struct Around {
-    pub(super) survey: Survey,
-    /// The members of the cluster.
-    entries: Vec<MemberEntry>,
-    /// The members that were queried through their own hosts.
-    seen: BTreeSet<u64>,
-    pub(super) id: u64,
-}
-
-/// What the known hosts say about their members.
-pub(super) struct OfHosts<'w>(Vec<(&'w str, Result<Facts, Failure>)>, &'w dyn Fleet);
-
-impl<'w> OfHosts<'w> {
-    pub(super) async fn gather(request: &PermissionRequest<'w>) -> Self {
-        let units =
-            request.known.iter().flat_map(|on| on.units.iter().map(move |unit| (on.host.as_str(), unit.as_str())));
-        let each = units.map(|(host, unit)| async move {
-            let facts = async { Facts::of_unit(request.fleet, &request.fleet.probe(host).await?, unit).await };
-            (host, facts.await)
-        });
-        Self(join_all(each).await, request.fleet)
-    }
-}
-
-impl Around {
-    /// Returns the cluster of the member on this host.
-    pub(super) async fn of(request: &PermissionRequest<'_>, host: &str) -> Result<Self, Failure> {
-        Self::among(&OfHosts::gather(request).await, host).await
-    }
-
-    /// Returns the cluster of the member on this host, according to what the hosts have said already.
-    pub(super) async fn among(OfHosts(all, fleet): &OfHosts<'_>, host: &str) -> Result<Self, Failure> {
-        let mut own = all.iter().filter(|(name, _)| *name == host).map(|(_, facts)| facts);
-        let id = match own.clone().find_map(|facts| facts.as_ref().ok()) {
-            Some(facts) => facts.data.identity.cluster,
-            None => {
-                let why = own.find_map(|facts| facts.as_ref().err().cloned());
-                return Err(why.unwrap_or_else(|| Failure::on(Fault::Failed, host, "no member was found")));
-            }
-        };
-        let of_cluster = all.iter().filter_map(|(host, facts)| Some(((*host).to_owned(), facts.clone().ok()?)));
-        let facts: BTreeMap<String, Facts> =
-            of_cluster.filter(|(_, facts)| facts.data.identity.cluster == id).collect();
-        let seen: BTreeSet<u64> = facts.values().map(|facts| facts.data.identity.member).collect();
-        let mut entries = Vec::new();
-        let (mut strangers, mut stopped) = (Vec::new(), Vec::new());
-        // The host of a member that is not running says more about it than a connection from another host.
-        let stopped_host = |entry: &MemberEntry| {
-            let is_stopped = |failure: &Failure| failure.fault == Fault::Refused && !is_not_asked(failure);
-            let mut on_host = all.iter().filter(|(host, _)| !facts.contains_key(*host) && is_on(*fleet, host, entry));
-            let (host, only) = on_host.next().filter(|_| on_host.next().is_none())?;
-            Some(((*host).to_owned(), only.as_ref().err().filter(|failure| is_stopped(failure))?.clone()))
-        };
-        let order = facts.get(host).into_iter().chain(facts.iter().filter(|(name, _)| *name != host).map(|(_, f)| f));
-        for facts in order {
-            let Ok(view) = facts.view().await else { continue };
-            let others = view.members.iter().filter(|entry| !seen.contains(&entry.id));
-            for entry in others {
-                let (client, host) = (facts.client.of_peer(&entry.client_urls), stopped_host(entry));
-                strangers.push((host.as_ref().map_or_else(|| name_of(entry), |(host, _)| host.clone()), client));
-                stopped.extend(host);
-            }
-            entries = view.members;
-            break;
-        }
-        let facts = facts.into_iter().map(|(host, facts)| (host, Ok(facts))).collect();
-        Ok(Self { survey: Survey::around(facts, strangers).with_stopped(stopped), entries, seen, id })
-    }
-
-    /// Takes the lock in the cluster if the inventory lacks some of its members. Returns the reason to refuse a stop if that is not possible.
-    async fn lock(&self, request: &PermissionRequest<'_>) -> Result<Option<String>, Failure> {
-        let inventory = request.fleet.inventory();
-        let is_known = |entry: &&MemberEntry| {
-            self.seen.contains(&entry.id) || inventory.iter().any(|host| is_on(request.fleet, host, entry))
-        };
-        let missing: Vec<String> = self.entries.iter().filter(|entry| !is_known(entry)).map(name_of).collect();
-        if missing.is_empty() {
-            return Ok(None);
-        }
-        let clients = self.survey.facts.values().flatten().map(|facts| facts.client.clone()).collect();
-        shared_lock::take(request, (self.id, clients), &missing).await
-    }
-
-    pub(super) fn voters(&self) -> usize {
-        self.entries.iter().filter(|entry| !entry.learner).count()
-    }
-}
-
-fn name_of(entry: &MemberEntry) -> String {
-    if entry.name.is_empty() { format!("{:x}", entry.id) } else { entry.name.clone() }
-}
-
-/// Whether a member runs on this inventory host, judged by its name or an address.
-fn is_on(fleet: &dyn Fleet, host: &str, entry: &MemberEntry) -> bool {
-    let address = fleet.var(host, "ansible_host");
-    let names = [Some(host), address.as_ref().and_then(Value::as_str)];
-    let urls = entry.peer_urls.iter().chain(&entry.client_urls);
-    let mut of_member = urls.filter_map(|url| etcd::host_of(url)).chain([entry.name.as_str()]);
-    of_member.any(|name| !name.is_empty() && names.contains(&Some(name)))
-}
-
 async fn next(request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
     let Some(first) = request.waiting.first() else {
         return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
@@ -259,10 +154,8 @@ async fn next(request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
             (request.say)(Kind::Progress { host, act, text, done: None, total: None })?;
         }
         let is_over = patience.is_over(&view, reason.may_pass());
-        let is_out = |on: &&OnHost| {
-            view.hosts.get(&on.host).is_some_and(|told| !told.as_ref().is_ok_and(|member| member.read.is_ok()))
-        };
-        if let Some(choice) = to_mend(request, request.waiting.iter().filter(is_out).cloned().collect(), &said).await? {
+        let out = request.waiting.iter().filter(|on| is_out(&view, &on.host)).cloned().collect();
+        if let Some(choice) = to_mend(request, out, &said).await? {
             return Ok(choice);
         }
         if is_over {
@@ -270,6 +163,11 @@ async fn next(request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
         }
         unless_stopped(request.fleet, &said, tokio::time::sleep(PAUSE)).await?;
     }
+}
+
+/// Whether the host's member is in the view, and does not answer reads through raft.
+fn is_out(view: &ClusterView, host: &str) -> bool {
+    view.hosts.get(host).is_some_and(|answer| !answer.as_ref().is_ok_and(|member| member.read.is_ok()))
 }
 
 /// Decides about the first of these hosts whose members are broken, if there is one.
@@ -394,14 +292,8 @@ async fn conditions(request: &PermissionRequest<'_>) -> Vec<Condition> {
         let Ok(around) = Around::among(&all, &on.host).await else { continue };
         let (members, cluster) = (around.entries.len().max(around.survey.facts.len()), format!("{:x}", around.id));
         let Look { view, lost, .. } = around.survey.reached().await;
-        let serves = |told: &Result<etcd::MemberView, String>| match told {
-            Ok(member) if member.read.is_ok() && member.health == Health::Healthy => None,
-            Ok(member) => {
-                Some(member.read.clone().err().unwrap_or_else(|| "it reports that it is unhealthy".to_owned()))
-            }
-            Err(why) => Some(why.clone()),
-        };
-        let out = view.hosts.iter().filter_map(|(host, told)| Some((host.clone(), serves(told)?))).collect();
+
+        let out = view.hosts.iter().filter_map(|(host, told)| Some((host.clone(), outage(told)?))).collect();
         left.retain(|on| !view.hosts.contains_key(&on.host));
         if lost.as_ref().is_none_or(|lost| !is_lost(lost)) && !found.iter().any(|known| known.cluster == cluster) {
             found.push(Condition { cluster, members, out });
@@ -409,11 +301,19 @@ async fn conditions(request: &PermissionRequest<'_>) -> Vec<Condition> {
     }
     if found.is_empty() && !request.known.is_empty() {
         // No member is left that could identify the cluster.
-        let out = |on: &OnHost| (on.host.clone(), format!("{} is not running", on.units.join(", ")));
-        let (cluster, members) = ("unknown".to_owned(), request.known.len());
-        found.push(Condition { cluster, members, out: request.known.iter().map(out).collect() });
+        let out = request.known.iter().map(|on| (on.host.clone(), format!("{} is not running", on.units.join(", "))));
+        found.push(Condition { cluster: "unknown".to_owned(), members: request.known.len(), out: out.collect() });
     }
     found
+}
+
+/// Returns why a member is not healthy, if it is not.
+fn outage(answer: &Result<etcd::MemberView, String>) -> Option<String> {
+    match answer {
+        Ok(member) if member.read.is_ok() && member.health == Health::Healthy => None,
+        Ok(member) => Some(member.read.clone().err().unwrap_or_else(|| "it reports that it is unhealthy".to_owned())),
+        Err(why) => Some(why.clone()),
+    }
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use crate::modules::etcd::cluster::survey::{Look, is_lost};
 use crate::modules::etcd::host::facts::is_not_asked;
 use crate::modules::guard::{Cluster, Member, OnHost, PermissionRequest};
 
-use super::any_task::{Around, OfHosts};
+use super::around::{Around, OfHosts};
 use super::verdict::permission_reason;
 use crate::etcd::Rank;
 

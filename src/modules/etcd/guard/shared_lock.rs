@@ -35,7 +35,8 @@ impl Default for Held {
 /// Waits for the lock of a cluster, from which the inventory lacks the `missing` members. Returns the reason to refuse a stop if it cannot be written.
 pub(super) async fn take(
     request: &PermissionRequest<'_>,
-    (cluster, clients): (u64, Vec<Client>),
+    cluster: u64,
+    clients: Vec<Client>,
     missing: &[String],
 ) -> Result<Option<String>, Failure> {
     let held = request.fleet.kept().of::<Held>();

@@ -74,13 +74,20 @@ fn of_entry(text: &str, entry: &Entry, prefix: Option<&'static str>) -> Option<K
 ///
 /// # Errors
 /// When the file does not exist or cannot be parsed.
-pub(crate) async fn with_file(on: (&Probe, &Seen), cwd: &str, flags: Flags, new: &[Wanted]) -> Result<Flags, Failure> {
-    Ok(read(on, cwd, flags, new).await?.0)
+pub(crate) async fn with_file(
+    probe: &Probe,
+    seen: &Seen,
+    cwd: &str,
+    flags: Flags,
+    new: &[Wanted],
+) -> Result<Flags, Failure> {
+    Ok(read(probe, seen, cwd, flags, new).await?.0)
 }
 
 /// Adds the options in the configuration file like [`with_file`], and also returns the file's path and text.
 pub(crate) async fn read(
-    (probe, seen): (&Probe, &Seen),
+    probe: &Probe,
+    seen: &Seen,
     cwd: &str,
     flags: Flags,
     new: &[Wanted],

@@ -49,30 +49,25 @@ impl Data {
     /// Refuses when there is no member's log.
     pub(crate) async fn find(probe: &Probe, cwd: &str, flags: &Flags) -> Result<Self, Failure> {
         let host = probe.name();
-        let named = |dir: &str| {
-            let text = if dir.starts_with('/') { dir.to_owned() } else { format!("{cwd}/{dir}") };
-            let none = || refused(host, format!("`{dir}` is not a valid directory path"));
-            RemotePath::from_absolute(&text).ok_or_else(none)
-        };
-        let dir = named(&flags.data_dir())?;
-        let log = flags.wal_dir().map(named).transpose()?;
+
+        let dir = directory(host, cwd, &flags.data_dir())?;
+        let log = flags.wal_dir().map(|dir| directory(host, cwd, dir)).transpose()?;
         let args = [dir.as_str(), log.as_ref().map_or("", RemotePath::as_str)];
         let ran = probe.script("look at the data", LOOK, &args, None).await?;
         if !ran.success() {
             return Err(refused(host, format!("cannot look at the data: {}", ran.words())));
         }
         let mut parts = ran.stdout.splitn(4, |byte| *byte == 0);
-        let mut text = || parts.next().and_then(|part| std::str::from_utf8(part).ok()).map(str::to_owned);
-        let (found, wal_dir, segment) = (text(), text(), text());
+        let found = text(parts.next()).and_then(RemotePath::from_absolute);
+        let wal_dir = text(parts.next()).and_then(RemotePath::from_absolute);
+        let segment = text(parts.next());
         let head = parts.next().unwrap_or_default();
-        let path = |text: Option<String>| text.as_deref().and_then(RemotePath::from_absolute);
-        let dir = path(found).ok_or_else(|| refused(host, format!("{dir} does not lead to a valid directory path")))?;
-        let none = || {
-            let dir = log.clone().unwrap_or_else(|| dir.join("member/wal"));
-            refused(host, format!("no write-ahead log in {dir}: no member has run from this directory"))
+        let dir = found.ok_or_else(|| refused(host, format!("{dir} does not lead to a valid directory path")))?;
+        let file = wal_dir.as_ref().zip(segment).and_then(|(wal_dir, name)| wal_dir.child(name));
+        let Some((wal_dir, file)) = wal_dir.zip(file) else {
+            let dir = log.unwrap_or_else(|| dir.join("member/wal"));
+            return Err(refused(host, format!("no write-ahead log in {dir}: no member has run from this directory")));
         };
-        let wal_dir = path(wal_dir).ok_or_else(none)?;
-        let file = segment.and_then(|name| wal_dir.child(&name)).ok_or_else(none)?;
         let identity = identity(head).map_err(|fault| refused(host, format!("{file}: {fault}")))?;
         Ok(Self { dir, wal_dir, identity })
     }
@@ -99,4 +94,14 @@ impl Data {
         let kib = kib.map_err(|_| Failure::on(Fault::Failed, probe.name(), format!("du {dir}: {}", ran.words())))?;
         Ok(kib.saturating_mul(1024))
     }
+}
+
+/// Returns the directory that an option names, for a process that runs in `cwd`.
+fn directory(host: &str, cwd: &str, dir: &str) -> Result<RemotePath, Failure> {
+    let text = if dir.starts_with('/') { dir.to_owned() } else { format!("{cwd}/{dir}") };
+    RemotePath::from_absolute(&text).ok_or_else(|| refused(host, format!("`{dir}` is not a valid directory path")))
+}
+
+fn text(part: Option<&[u8]>) -> Option<&str> {
+    std::str::from_utf8(part?).ok()
 }

@@ -16,7 +16,7 @@ use crate::remote::{Probe, Process, RemotePath, Tls, Transaction, UnitState};
 use super::config_file;
 use super::data::Data;
 use super::failures::mark_not_running;
-use super::launch::Launch;
+use super::launch::{Launch, RunningUnit};
 use super::program::Running;
 use super::seen::Seen;
 use super::unit::{unit_name, unit_on, with_etcd};
@@ -105,7 +105,7 @@ impl Facts {
             let what = format!("systemd has no unit {unit} (LoadState {})\n{advice}", state.load_state());
             return Err(not_asked(refused(&host, what)));
         }
-        let Some(main) = state.main_pid().zip(process) else {
+        let Some((main, process)) = state.main_pid().zip(process) else {
             let (active, sub) = (state.active_state(), state.sub_state());
             let mut what = format!("{unit} has no running process: it is {active} ({sub})");
             if probe.transaction_at_work(&unit).await? {
@@ -117,22 +117,24 @@ impl Facts {
             }
             return Err(mark_not_running(fleet, refused(&host, what)));
         };
-        Self::of_process(fleet, probe, (unit, state), main).await.map_err(not_asked)
+        Self::of_process(fleet, probe, unit, state, main, process).await.map_err(not_asked)
     }
 
     /// Gathers the facts about a running unit.
     async fn of_process(
         fleet: &dyn Fleet,
         probe: &Probe,
-        (unit, state): (String, UnitState),
-        main: (u32, Process),
+        unit: String,
+        state: UnitState,
+        main: u32,
+        process: Process,
     ) -> Result<Self, Failure> {
         let host = probe.name().to_owned();
-        let running = Running::find(fleet, probe, (&unit, &state), main).await?;
+        let running = Running::find(fleet, probe, &unit, &state, main, process).await?;
         let Running { pid, process, program, launch } = running;
         let flags = Flags::from_process(&process.cmdline, &process.environ);
         let seen = Seen::default();
-        let (flags, config) = config_file::read((probe, &seen), &process.cwd, flags, &[]).await?;
+        let (flags, config) = config_file::read(probe, &seen, &process.cwd, flags, &[]).await?;
         let data = Data::find(probe, &process.cwd, &flags).await?;
         if let Some(file) = flags.config_file()
             && !data.is_written_by(probe, pid).await?
@@ -289,6 +291,11 @@ impl Facts {
     /// Whether other hosts can query the member without TLS.
     pub(crate) fn in_the_clear(&self) -> bool {
         self.flags.http_urls_from_afar().iter().any(|url| url.starts_with("http://"))
+    }
+
+    /// The unit in which the member runs.
+    pub(crate) fn running_unit(&self) -> RunningUnit<'_> {
+        RunningUnit { name: &self.unit, state: &self.state, program: &self.program, seen: &self.seen }
     }
 
     /// The host's name.

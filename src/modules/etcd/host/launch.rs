@@ -7,10 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::modules::{Failure, refused};
-use crate::remote::{Content, Probe, Process, RemotePath, variables_in};
+use crate::remote::{Content, Probe, Process, RemotePath, UnitState, variables_in};
 
-use super::facts::Facts;
-use super::next_start::{VARIABLES, next_command};
+use super::command::{VARIABLES, next_command};
+use super::seen::Seen;
 
 /// Variables that systemd itself sets for each program (systemd.exec(5)).
 const OF_SYSTEMD: [&str; 6] = ["PATH", "LANG", "HOME", "USER", "LOGNAME", "SHELL"];
@@ -34,6 +34,17 @@ pub(crate) struct Launch {
     pub(crate) parent: Option<(u32, String)>,
     argv: Vec<String>,
     environment: BTreeMap<String, String>,
+}
+
+/// A unit in which etcd runs.
+#[derive(Clone, Copy)]
+pub(crate) struct RunningUnit<'u> {
+    pub(crate) name: &'u str,
+    pub(crate) state: &'u UnitState,
+    /// The path that etcd is started by.
+    pub(crate) program: &'u RemotePath,
+    /// The unit's files, as far as they have been read.
+    pub(crate) seen: &'u Seen,
 }
 
 /// The command line and environment that etcd itself is started with.
@@ -68,27 +79,27 @@ impl Launch {
     pub(crate) async fn start(
         &self,
         probe: &Probe,
-        facts: &Facts,
+        unit: RunningUnit<'_>,
         environment: BTreeMap<String, String>,
     ) -> Result<Start, Failure> {
-        let texts = self.texts(probe, facts).await?;
-        let state = &facts.state;
-        let variables = facts.seen.expand(probe, &state.environment_files(), &[]).await?;
+        let texts = self.texts(probe, unit).await?;
+        let state = unit.state;
+        let variables = unit.seen.expand(probe, &state.environment_files(), &[]).await?;
         let variables: Vec<RemotePath> = variables.into_iter().map(|(path, _)| path).collect();
         let files = state.fragment_path().into_iter().chain(state.drop_ins()).chain(texts.keys().cloned());
         let files: Vec<RemotePath> = files.chain(variables.iter().cloned()).collect();
-        let newer = newer(probe, facts, files.iter().map(RemotePath::as_str)).await?;
+        let newer = newer(probe, unit, files.iter().map(RemotePath::as_str)).await?;
         if let Some(file) = newer.iter().find(|file| !variables.iter().any(|path| path.as_str() == *file)) {
             return Err(refused(
                 probe.name(),
-                self.unclear(facts, &format!("{file} has changed since etcd was started")),
+                self.unclear(unit, &format!("{file} has changed since etcd was started")),
             ));
         }
-        let (_, now) = next_command((probe, &facts.seen), &facts.unit, state).await?;
+        let (_, now) = next_command(probe, unit.seen, unit.name, state).await?;
         let commands = state.exec_start().into_iter().flat_map(|start| start.argv);
         let used: BTreeSet<String> = commands.chain(texts.into_values()).flat_map(|text| variables_in(&text)).collect();
         let start = self.with(&now, environment, &used, !newer.is_empty());
-        start.map_err(|why| refused(probe.name(), self.unclear(facts, &why)))
+        start.map_err(|why| refused(probe.name(), self.unclear(unit, &why)))
     }
 
     /// `now` is the environment that the unit currently sets, `then` the one that it would set, and `used` are the variables that the command uses.
@@ -125,8 +136,9 @@ impl Launch {
         Ok((self.argv.clone(), then))
     }
 
-    fn unclear(&self, facts: &Facts, why: &str) -> String {
-        let (unit, by, program) = (&facts.unit, &self.by, &facts.program);
+    fn unclear(&self, unit: RunningUnit<'_>, why: &str) -> String {
+        let RunningUnit { name: unit, program, .. } = unit;
+        let by = &self.by;
         format!(
             "{unit} starts etcd through {by}, and it is uncertain how the next start would go: {why}\n\
              if the change is intended, restart the members first (`quorate run restart`); or let the unit start etcd \
@@ -135,16 +147,16 @@ impl Launch {
     }
 
     /// Returns the scripts through which etcd is started, with their texts. They are checked like the unit's own files.
-    async fn texts(&self, probe: &Probe, facts: &Facts) -> Result<BTreeMap<RemotePath, String>, Failure> {
-        let words: Vec<String> = facts.state.exec_start().into_iter().flat_map(|start| start.argv).collect();
+    async fn texts(&self, probe: &Probe, unit: RunningUnit<'_>) -> Result<BTreeMap<RemotePath, String>, Failure> {
+        let words: Vec<String> = unit.state.exec_start().into_iter().flat_map(|start| start.argv).collect();
         let mut left = scripts(&words.join(" "));
         left.extend(self.by_script.then(|| RemotePath::from_absolute(&self.by)).flatten());
         let mut texts = BTreeMap::new();
         while let Some(path) = left.pop() {
-            if texts.contains_key(&path) || path == facts.program {
+            if texts.contains_key(&path) || path == *unit.program {
                 continue;
             }
-            let content = facts.seen.content(probe, &path).await.map_err(|error| refused(probe.name(), error))?;
+            let content = unit.seen.content(probe, &path).await.map_err(|error| refused(probe.name(), error))?;
             let Content::Bytes(bytes) = content else { continue };
             let text = String::from_utf8_lossy(&bytes).into_owned();
             left.extend(text.lines().flat_map(scripts));
@@ -157,18 +169,15 @@ impl Launch {
 /// Returns the files that were written after the unit's process was started.
 pub(crate) async fn newer<'f>(
     probe: &Probe,
-    facts: &Facts,
+    unit: RunningUnit<'_>,
     files: impl Iterator<Item = &'f str>,
 ) -> Result<Vec<String>, Failure> {
-    let start = facts.state.get("ExecMainStartTimestampMonotonic");
+    let start = unit.state.get("ExecMainStartTimestampMonotonic");
     let mut args = vec![start];
     args.extend(files.map(|file| -> &str { file }));
     let ran = probe.script("compare the files' times", NEWER, &args, None).await?;
     if !ran.success() {
-        return Err(refused(
-            probe.name(),
-            format!("cannot determine when {} was started: {}", facts.unit, ran.words()),
-        ));
+        return Err(refused(probe.name(), format!("cannot determine when {} was started: {}", unit.name, ran.words())));
     }
     Ok(String::from_utf8_lossy(&ran.stdout).lines().map(str::to_owned).collect())
 }

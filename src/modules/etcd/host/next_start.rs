@@ -1,23 +1,20 @@
 //! How the unit would start its program with the files now on the host, and whether that gives the member that runs.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use semver::Version;
 
 use crate::etcd::{FlagFault, Flags, Rules};
 use crate::modules::{Failure, refused};
-use crate::remote::{Content, Probe, RemotePath, UnitState, environment_of, with_variables};
+use crate::remote::{Probe, RemotePath, UnitState};
 
+use super::command::{VARIABLES, next_command};
 use super::config_file;
 use super::facts::Facts;
-use super::seen::{Seen, is_pattern};
+use super::seen::is_pattern;
 
 /// The options that identify the member and its data; a configuration file may set all of them.
 pub(crate) const IDENTITY: [&str; 4] = ["name", "data-dir", "wal-dir", "config-file"];
-
-/// The prefix of the variables from which etcd takes its options (etcd-io/etcd pkg/flags, read 2026-11-24).
-pub(crate) const VARIABLES: &str = "ETCD_";
 
 /// Checks that systemd has read all of the unit's files as they are, and starts the unit from them alone: otherwise an untested change takes effect
 /// with the next reload, whoever triggers it.
@@ -74,48 +71,13 @@ pub(crate) async fn see(probe: &Probe, facts: &Facts) -> Result<(), Failure> {
     Ok(facts.seen.read(probe, &paths).await?)
 }
 
-/// Returns each environment file that the unit reads now, with its text, in order; optional files that do not exist are left out.
-pub(crate) async fn variables(
-    (probe, seen): (&Probe, &Seen),
-    unit: &str,
-    files: &[(RemotePath, bool)],
-) -> Result<Vec<(RemotePath, String)>, Failure> {
-    let mut texts = Vec::new();
-    for (path, optional) in &seen.expand(probe, files, &[]).await? {
-        if *optional && !matches!(seen.content(probe, path).await?, Content::Bytes(_)) {
-            continue;
-        }
-        let bytes = seen.bytes(probe, path).await;
-        let bytes = bytes.map_err(|error| refused(probe.name(), format!("{unit} needs {path}: {error}")))?;
-        texts.push((path.clone(), String::from_utf8_lossy(&bytes).into_owned()));
-    }
-    Ok(texts)
-}
-
-/// Returns the command line and environment with which a unit would start its program now, with variables expanded.
-pub(crate) async fn next_command(
-    on: (&Probe, &Seen),
-    unit: &str,
-    state: &UnitState,
-) -> Result<(Vec<String>, BTreeMap<String, String>), Failure> {
-    let mut environment: BTreeMap<String, String> = state.environment().into_iter().collect();
-    for (_, text) in variables(on, unit, &state.environment_files()).await? {
-        environment.extend(environment_of(&text).value);
-    }
-    let starts = state.exec_start();
-    let words = starts.first().map(|start| start.argv.as_slice()).unwrap_or_default();
-    // Uncertain words are taken as they are: the process that runs was started with them.
-    Ok((with_variables(words, &environment).value, environment))
-}
-
 /// Returns the options with which the unit would start its program now.
 pub(crate) async fn next_flags(probe: &Probe, facts: &Facts) -> Result<Flags, Failure> {
-    let on = (probe, &facts.seen);
-    let (mut argv, mut environment) = next_command(on, &facts.unit, &facts.state).await?;
+    let (mut argv, mut environment) = next_command(probe, &facts.seen, &facts.unit, &facts.state).await?;
     if let Some(launch) = &facts.launch {
-        (argv, environment) = launch.start(probe, facts, environment).await?;
+        (argv, environment) = launch.start(probe, facts.running_unit(), environment).await?;
     }
-    config_file::with_file(on, &facts.cwd, Flags::from_process(&argv, &environment), &[]).await
+    config_file::with_file(probe, &facts.seen, &facts.cwd, Flags::from_process(&argv, &environment), &[]).await
 }
 
 /// Checks that the unit would start the member that runs: same name, same data, same cluster. Otherwise the next start would create an empty member,
@@ -185,7 +147,8 @@ pub(crate) fn faults(
     now: &Flags,
     next: &Flags,
     rules: &Rules,
-    (from, target): (Option<&Version>, &Version),
+    from: Option<&Version>,
+    target: &Version,
 ) -> Vec<FlagFault> {
     let of = |flags: &Flags| {
         let shut_out = from.map(|from| flags.shuts_out(rules, from, target)).unwrap_or_default();
@@ -257,7 +220,7 @@ mod tests {
         let now = flags(&["etcd", "--debug"], &[]);
         let next = flags(&["etcd", "--debug", "--log-package-levels=x"], &[]);
         let names = |target: &str| {
-            let all = faults(&now, &next, Rules::built_in(), (None, &target.parse().unwrap()));
+            let all = faults(&now, &next, Rules::built_in(), None, &target.parse().unwrap());
             all.iter().map(|fault| fault.subject().to_owned()).collect::<Vec<_>>()
         };
         assert_eq!(names("3.5.35"), ["debug", "log-package-levels"]);

@@ -107,8 +107,10 @@ impl Running {
     pub(crate) async fn find(
         fleet: &dyn Fleet,
         probe: &Probe,
-        (unit, state): (&str, &UnitState),
-        (main, process): (u32, Process),
+        unit: &str,
+        state: &UnitState,
+        main: u32,
+        process: Process,
     ) -> Result<Self, Failure> {
         let host = probe.name();
         let by = state.exec_start().into_iter().next().map(|start| start.path).unwrap_or_default();

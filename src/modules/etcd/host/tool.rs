@@ -93,7 +93,8 @@ pub(crate) fn lacking(host: &str, name: &str, version: &Version, program: &Remot
 pub(crate) async fn of(
     call: &Call<'_>,
     change: &Change,
-    (program, machine): (&RemotePath, &str),
+    program: &RemotePath,
+    machine: &str,
     name: &'static str,
     version: &Version,
     scratch: &RemotePath,
@@ -133,7 +134,7 @@ impl Tool {
         let etcdctl = version_of(&call.probe, ETCDCTL, &target).await?;
         if let Some(from) = etcdctl.clone().filter(|from| is_taken(from, to, call.flag("downgrade"))) {
             let standing = call.probe.sha256(&target).await?;
-            tools.push(Self::new(call, facts, (ETCDCTL, to), (from, standing)).await?);
+            tools.push(Self::new(call, facts, ETCDCTL, to, from, standing).await?);
         }
         if !since::ETCDUTL.holds(to) {
             return Ok(tools);
@@ -149,9 +150,9 @@ impl Tool {
             }
             _ => None,
         };
-        let Some(old) = old else { return Ok(tools) };
-        let is_new = old.1 == NONE;
-        match Self::new(call, facts, (ETCDUTL, to), old).await {
+        let Some((from, standing)) = old else { return Ok(tools) };
+        let is_new = standing == NONE;
+        match Self::new(call, facts, ETCDUTL, to, from, standing).await {
             Ok(mut tool) if is_new => {
                 // It gets the attributes of etcdctl beside it.
                 tool.place.attributes = Installed::at(&call.probe, target, String::new(), to).await?.attributes;
@@ -168,8 +169,10 @@ impl Tool {
     async fn new(
         call: &Call<'_>,
         facts: &Facts,
-        (name, to): (&'static str, &Version),
-        (from, standing): (Version, String),
+        name: &'static str,
+        to: &Version,
+        from: Version,
+        standing: String,
     ) -> Result<Self, Failure> {
         let binary = release::take(call, Origin::from_call(call)?, name, to, &facts.machine).await?;
         let place = Installed::at(&call.probe, facts.program.parent().join(name), standing, to).await?;

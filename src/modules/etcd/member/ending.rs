@@ -8,6 +8,7 @@ use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::{Failure, Outcome, refused};
 use crate::remote::{Receipt, Swap, TakeBack, Transaction, TransactionEnd};
 
+use super::transaction::ExpectedFiles;
 use super::watch::{self, Watched};
 use super::{Roll, outcome};
 use crate::modules::etcd::cluster::survey::{fault_by_quorum, fault_of, is_lost, serving};
@@ -280,7 +281,7 @@ impl Roll<'_> {
         judged.extend((!self.swapped).then(|| self.program_as_it_runs()));
         let name = format!("{}-back", self.transaction);
         let invocation = now.invocation_id().unwrap_or_default();
-        let transaction = self.plan(name, swaps, (read, reload, judged), TakeBack::Closed, invocation);
+        let transaction = self.plan(name, swaps, ExpectedFiles { read, reload, judged }, TakeBack::Closed, invocation);
         let act = format!("put {} back in place of {}", self.from, self.to);
         (self.call.say)(Kind::ActBegins { host: self.host().to_owned(), act })?;
         self.begin(&transaction).await?;

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use semver::Version;
 
-use crate::etcd::{ClusterView, Flags, MemberView, WayBack};
+use crate::etcd::{ClusterView, Flags, MemberView};
 use crate::modules::{Call, Failure, refused};
 use crate::remote::Change;
 
 use super::{Roll, Times, transaction_name};
 use crate::modules::etcd::checks::{companions, v2_entries};
 use crate::modules::etcd::cluster::at_work;
-use crate::modules::etcd::cluster::peers::Sent;
+use crate::modules::etcd::cluster::peers::{self, Sent};
 use crate::modules::etcd::cluster::survey::{Survey, survey};
 use crate::modules::etcd::host::facts::Facts;
 use crate::modules::etcd::host::installed::Installed;
@@ -96,12 +96,13 @@ impl Look {
         &self,
         call: &Call<'_>,
         files: &Files,
-        (from, to): (&Version, &Version),
+        from: &Version,
+        to: &Version,
     ) -> Result<(), Failure> {
         let Some(change) = &call.change else { return Ok(()) };
         self.is_staged(call, change, files, to).await?;
         if self.binary.is_some() {
-            v2_entries::none(call, change, (&self.facts, &self.next), &self.tools, (from, to)).await?;
+            v2_entries::none(call, change, &self.facts, &self.next, &self.tools, from, to).await?;
         }
         Ok(())
     }
@@ -132,8 +133,7 @@ impl Look {
         change: Change,
         seen: ClusterView,
         files: Files,
-        (from, to): (Version, Version),
-        way_back: WayBack,
+        hop: peers::Hop<'_>,
     ) -> Roll<'c> {
         let swapped = self.binary.is_some();
         let want = self.binary.map_or_else(|| self.place.running.clone(), |binary| binary.sha256);
@@ -149,11 +149,11 @@ impl Look {
             files,
             swapped,
             only_restarted: false,
-            from,
-            transaction: transaction_name(call, &to),
-            to,
+            from: hop.from.clone(),
+            transaction: transaction_name(call, hop.to),
+            to: hop.to.clone(),
             member: self.view.name,
-            way_back,
+            way_back: hop.back,
             want,
             stop: self.stop,
             start: self.times.start,

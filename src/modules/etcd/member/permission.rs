@@ -13,7 +13,7 @@ pub(super) const WAITS: Duration = Duration::from_secs(20);
 /// How long the look is repeated where the obstacle may pass, so that the answer still finds the host waiting.
 const LONGEST: Duration = Duration::from_secs(10);
 /// How many times a transaction is started when it gets no permission: the connection may come and go, and a look may take too long under load.
-pub(super) const TRIES: u32 = 3;
+pub(super) const ATTEMPTS: u32 = 3;
 
 /// The result of the last look.
 pub(super) type Permission = Result<(), Failure>;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use semver::Version;
 
 use crate::etcd::{self, WayBack};
+use crate::modules::etcd::host::command::VARIABLES;
 use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::next_start::VARIABLES;
 use crate::modules::etcd::host::tool::Tool;
 use crate::modules::etcd::release;
 use crate::modules::{Failure, refused};
@@ -16,6 +16,16 @@ use super::{Roll, permission};
 
 /// How long one process must have served before the host accepts it for good without quorate, which may be out of reach.
 const SOAK: Duration = Duration::from_secs(10);
+
+/// The state of the files that a transaction checks on the host.
+pub(super) struct ExpectedFiles {
+    /// What systemd has read before the swaps.
+    pub(super) read: ReadAs,
+    /// What systemd must have read after the swaps, if they need a reload.
+    pub(super) reload: Option<ReadAs>,
+    /// The files that must still be as they were checked.
+    pub(super) judged: Vec<Judged>,
+}
 
 impl Roll<'_> {
     /// Returns the transaction that installs the new program.
@@ -31,7 +41,7 @@ impl Roll<'_> {
         // The path may be a link: the transaction compares where it leads, but not what is there.
         judged.push(self.program_as_it_runs());
         let invocation = self.facts.state.invocation_id().unwrap_or_default();
-        let transaction = self.plan(name, swaps, (read, reload, judged), take_back, invocation);
+        let transaction = self.plan(name, swaps, ExpectedFiles { read, reload, judged }, take_back, invocation);
         Ok(Transaction { leave: Some(permission::WAITS), ..transaction })
     }
 
@@ -49,10 +59,11 @@ impl Roll<'_> {
         &self,
         name: String,
         swaps: Vec<Swap>,
-        (read, reload, judged): (ReadAs, Option<ReadAs>, Vec<Judged>),
+        files: ExpectedFiles,
         take_back: TakeBack,
         invocation: &str,
     ) -> Transaction {
+        let ExpectedFiles { read, reload, judged } = files;
         let marker = release::hex(&self.facts.data.identity.marker());
         Transaction {
             name,

@@ -10,9 +10,10 @@ use crate::events::{Fault, Kind};
 use crate::modules::etcd::cluster::broken::{Broken, Mending, Trouble};
 use crate::modules::etcd::cluster::survey::{Survey, survey};
 use crate::modules::etcd::guard::back;
+use crate::modules::etcd::host::command::next_command;
 use crate::modules::etcd::host::config_file;
 use crate::modules::etcd::host::data::Data;
-use crate::modules::etcd::host::next_start::{is_read, next_command};
+use crate::modules::etcd::host::next_start::is_read;
 use crate::modules::etcd::host::program::version_of;
 use crate::modules::etcd::host::seen::Seen;
 use crate::modules::etcd::host::unit::unit_on;
@@ -22,7 +23,7 @@ use crate::modules::guard::{After, OnHost, PermissionRequest};
 use crate::modules::{Call, Failure, Outcome, refused};
 use crate::remote::UnitAction;
 
-/// Does the module's work if the member is broken.
+/// Restarts the member if it is broken; in the phase `check`, only checks its next start. Returns `None` for any other member.
 pub(super) async fn if_broken(call: &Call<'_>, unit: &str) -> Result<Option<Outcome>, Failure> {
     let (host, only_checks) = (call.host, call.text("phase") == Some("check"));
     if !only_checks && !call.fleet.kept().of::<Mending>().0.lock().contains(host) {
@@ -72,7 +73,7 @@ async fn same_member(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<Out
     let state = probe.unit(unit).await?;
     by_order(host, unit, &state)?;
     is_read(probe, unit, &state).await?;
-    let (words, environment) = next_command((probe, &seen), unit, &state).await?;
+    let (words, environment) = next_command(probe, &seen, unit, &state).await?;
     // A script's arguments may be paths that only look like the program.
     let first = words.first().and_then(|word| word.rsplit('/').next());
     let passes_on = matches!(first, Some("sh" | "bash" | "dash" | "env" | "nice" | "ionice"));
@@ -85,7 +86,7 @@ async fn same_member(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<Out
     let cwd = Some(state.get("WorkingDirectory").trim_start_matches(['!', '-']))
         .filter(|dir| dir.starts_with('/'))
         .unwrap_or("/");
-    let flags = config_file::with_file((probe, &seen), cwd, Flags::from_process(&argv, &environment), &[]).await?;
+    let flags = config_file::with_file(probe, &seen, cwd, Flags::from_process(&argv, &environment), &[]).await?;
     let version = version_of(probe, program, flags.get("unsupported-arch")).await?;
     if let Some(fault) = flags.leaves_cluster().into_iter().chain(flags.faults(Rules::built_in(), &version)).next() {
         return Err(refused(host, format!("{unit} must not start like this: {fault}")));

@@ -59,7 +59,7 @@ impl Restore<'_> {
         let tool = self.tool(&change, &stopped, &file.parent()).await?;
         self.begins(format!("move {} aside, create {} from the snapshot", stopped.data_dir, stopped.flags.name()))?;
         let aside = self.aside(&change, &stopped).await?;
-        let made = self.make(&change, &stopped, (&tool, &file), (&cluster, raised)).await;
+        let made = self.make(&change, &stopped, &tool, &file, &cluster, raised).await;
         made.map_err(|failure| self.fell(failure, &aside))?;
         let (run, proof) = (self.call.run.to_owned(), &self.backup.manifest.proof);
         let mut restored = Restored {
@@ -86,15 +86,17 @@ impl Restore<'_> {
         let name = tool::of_snapshots(version);
         let machine = self.call.probe.run(&["uname", "-m"]).await?;
         let machine = String::from_utf8_lossy(&machine.stdout).trim().to_owned();
-        tool::of(self.call, change, (&stopped.program, &machine), name, version, scratch).await
+        tool::of(self.call, change, &stopped.program, &machine, name, version, scratch).await
     }
 
     async fn make(
         &self,
         change: &Change,
         stopped: &Stopped,
-        (tool, file): (&RemotePath, &RemotePath),
-        (cluster, raised): (&str, u64),
+        tool: &RemotePath,
+        file: &RemotePath,
+        cluster: &str,
+        raised: u64,
     ) -> Result<(), Failure> {
         let token = format!("quorate-{}", self.call.run);
         let (dir, name, urls) = (stopped.data_dir.as_str(), stopped.flags.name(), stopped.peer_urls().join(","));

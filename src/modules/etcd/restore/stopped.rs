@@ -12,8 +12,9 @@ use crate::remote::{Probe, RemotePath, UnitState};
 
 use super::archive::Backup;
 use super::start::FIRST_START;
+use crate::modules::etcd::host::command::next_command;
 use crate::modules::etcd::host::config_file;
-use crate::modules::etcd::host::next_start::{is_read, next_command};
+use crate::modules::etcd::host::next_start::is_read;
 use crate::modules::etcd::host::program::version_of;
 use crate::modules::etcd::host::seen::Seen;
 use crate::modules::etcd::host::unit::unit_on;
@@ -78,10 +79,10 @@ impl Stopped {
         }
         is_read(probe, &unit, &state).await?;
         let seen = Seen::default();
-        let (argv, environment) = next_command((probe, &seen), &unit, &state).await?;
+        let (argv, environment) = next_command(probe, &seen, &unit, &state).await?;
         let program = state.binary().ok_or_else(|| refused(host, format!("{unit} has no absolute ExecStart")))?;
         let home = Some(state.get("WorkingDirectory")).filter(|dir| dir.starts_with('/')).unwrap_or("/");
-        let flags = config_file::with_file((probe, &seen), home, Flags::from_process(&argv, &environment), &[]).await?;
+        let flags = config_file::with_file(probe, &seen, home, Flags::from_process(&argv, &environment), &[]).await?;
         let full = |dir: &str| if dir.starts_with('/') { dir.to_owned() } else { format!("{home}/{dir}") };
         let (dir, log) = (full(&flags.data_dir()), flags.wal_dir().map(full));
         let args = [dir.as_str(), log.as_deref().unwrap_or_default(), program.as_str()];

@@ -78,6 +78,12 @@ pub(crate) enum Stands {
     Fixed(String),
 }
 
+/// An option, and the place where it is set.
+struct SetOption {
+    option: Said,
+    place: Stands,
+}
+
 /// Where a variable is set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Set {
@@ -161,15 +167,9 @@ impl Given {
     }
 
     /// Returns every option that is set, and where.
-    fn said(&self, parts: &Parts) -> Vec<(Said, Stands)> {
+    fn options(&self, parts: &Parts) -> Vec<SetOption> {
         if let Some(file) = &self.config {
-            let key = |(number, place): (usize, &KeyPlace)| {
-                let Key { name, value, shape } = place.key.clone();
-                let fixed = file.fixed.as_ref().map(|why| Stands::Fixed(format!("{}: {why}", file.path)));
-                let said = Said { name, value, by: By::Key, uses: Vec::new(), shape };
-                (said, fixed.unwrap_or(Stands::Key(number)))
-            };
-            return parts.keys.iter().enumerate().map(key).collect();
+            return parts.keys.iter().enumerate().map(|(number, place)| key(file, number, place)).collect();
         }
         let mut all = self.of_command(parts);
         for (number, (name, value)) in parts.settings.iter().enumerate() {
@@ -177,8 +177,8 @@ impl Given {
                 Some(service) => self.in_unit(service.environment_places().get(number).map(|place| place.file)),
                 None => Err(self.not_understood()),
             };
-            let set = |()| Stands::Variable(Set::Setting(number));
-            all.extend(variable(name, value, stands.map_or_else(Stands::Fixed, set)));
+            let place = stands.map_or_else(Stands::Fixed, |()| Stands::Variable(Set::Setting(number)));
+            all.extend(variable(name, value, place));
         }
         for (file, (place, sets)) in self.environment_files.iter().zip(&parts.assignments).enumerate() {
             let fixed = place.not_edited();
@@ -187,22 +187,22 @@ impl Given {
                 all.extend(variable(&set.name, &set.value, stands));
             }
         }
-        self.elsewhere(&mut all);
+        self.add_set_elsewhere(&mut all);
         all
     }
 
     /// Adds the options that the process was started with but that no text sets.
-    fn elsewhere(&self, all: &mut Vec<(Said, Stands)>) {
+    fn add_set_elsewhere(&self, all: &mut Vec<SetOption>) {
         let mut more = Vec::new();
         for name in self.running.names() {
             let value = self.running.get(name).unwrap_or_default().to_owned();
             for (by, is) in [(By::Flag, self.running.is_spoken(name)), (By::Variable, self.running.is_variable(name))] {
-                if is && !all.iter().any(|(said, _)| said.name == name && said.by == by) {
+                if is && !all.iter().any(|set| set.option.name == name && set.option.by == by) {
                     let why = "neither the unit's files nor its environment files; the program that the unit starts, or systemd itself, may add it";
                     // A program that adds a flag may derive it from the variable.
                     let uses = vec![variable_of_option(name)];
                     let said = Said { name: name.to_owned(), value: value.clone(), by, uses, shape: Shape::Text };
-                    more.push((said, Stands::Fixed(why.to_owned())));
+                    more.push(SetOption { option: said, place: Stands::Fixed(why.to_owned()) });
                 }
             }
         }
@@ -248,9 +248,10 @@ impl Given {
         vendors: &mut BTreeSet<Settings>,
     ) -> Rewritten {
         let parts = self.parts();
-        let (said, stands): (Vec<Said>, Vec<Stands>) = self.said(&parts).into_iter().unzip();
+        let options = self.options(&parts);
+        let said: Vec<Said> = options.iter().map(|set| set.option.clone()).collect();
         let plan = rewrite_from(&said, rules, self.leaves.as_ref(), target);
-        let (mut edits, mut notes) = self.edited((rules, target), &parts, (&said, &stands), &plan, vendors);
+        let (mut edits, mut notes) = self.edited(rules, target, &parts, &options, &plan, vendors);
         let Notes { lines, left, faults } = &mut notes;
         for (name, value) in &plan.added {
             match edits.add_key(self, name, value) {
@@ -263,7 +264,7 @@ impl Given {
         }
         let (name, value) = ENABLE_V2;
         if keep_v2 && serves_v2_if_told(target) && !said.iter().any(|said| said.name == name) {
-            match self.beside(&mut edits, &parts, &plan, (&said, &stands), ENABLE_V2, vendors) {
+            match self.add_enable_v2(&mut edits, &parts, &plan, &options, vendors) {
                 Ok(line) => lines.push(line),
                 Err(why) => {
                     let text = format!("`{name}={value}` must be set to keep the v2 API in {target}; {why}");
@@ -282,10 +283,8 @@ impl Given {
                 self.clone()
             }
         };
-        let remains = self
-            .faults(&given.flags(), rules, target)
-            .into_iter()
-            .chain(self.not_in_texts(rules, target, &said, &stands));
+        let remains =
+            self.faults(&given.flags(), rules, target).into_iter().chain(self.not_in_texts(rules, target, &options));
         for fault in remains {
             if !faults.iter().any(|(name, _)| name == fault.subject()) {
                 faults.push((fault.subject().to_owned(), fault.to_string()));
@@ -298,18 +297,20 @@ impl Given {
     /// Edits each option where it is set.
     fn edited(
         &self,
-        (rules, target): (&Rules, &Version),
+        rules: &Rules,
+        target: &Version,
         parts: &Parts,
-        (said, stands): (&[Said], &[Stands]),
+        options: &[SetOption],
         plan: &Rewrite,
         vendors: &mut BTreeSet<Settings>,
     ) -> (Edits, Notes) {
         let faults = plan.faults.iter().map(|fault| (fault.subject().to_owned(), fault.to_string())).collect();
-        let (mut edits, mut notes) = (Edits::default(), Notes { faults, ..Notes::default() });
+        let mut edits = Edits::default();
+        let mut notes = Notes { faults, ..Notes::default() };
         let Notes { lines, left, faults } = &mut notes;
         for (which, becomes) in &plan.becomes {
-            let Some((said, stands)) = said.get(*which).zip(stands.get(*which)) else { continue };
-            let edited = edits.add(self, parts, said, stands, becomes).map_err(|not| not.words(vendors));
+            let Some(SetOption { option: said, place }) = options.get(*which) else { continue };
+            let edited = edits.add(self, parts, said, place, becomes).map_err(|not| not.words(vendors));
             match edited {
                 Ok(path) => {
                     let why = self.why(rules, target, said, becomes);
@@ -334,27 +335,28 @@ impl Given {
         (edits, notes)
     }
 
-    /// Sets an option that is not set yet, next to one that stays, and in the same form.
-    fn beside(
+    /// Sets `enable-v2` next to an option that stays, and in the same form.
+    fn add_enable_v2(
         &self,
         edits: &mut Edits,
         parts: &Parts,
         plan: &Rewrite,
-        (said, stands): (&[Said], &[Stands]),
-        (name, value): (&str, &str),
+        options: &[SetOption],
         vendors: &mut BTreeSet<Settings>,
     ) -> Result<String, String> {
+        let (name, value) = ENABLE_V2;
         if self.config.is_some() {
             let file = edits.add_key(self, name, value).map_err(|file| format!("add it to {file}"))?;
             return Ok(format!("{file}: `{name}: {value}` added"));
         }
-        let all = said.iter().zip(stands).enumerate();
+        let all = options.iter().enumerate();
         let stays = all.filter(|(which, _)| !plan.becomes.contains_key(which)).map(|(_, option)| option);
-        let (mut why, mut of_vendor) = (String::from("add it where the member's options are set"), None);
-        for (option, stands) in stays {
+        let mut why = String::from("add it where the member's options are set");
+        let mut of_vendor = None;
+        for SetOption { option, place } in stays {
             let also = Some((name.to_owned(), value.to_owned()));
             let becomes = Becomes::Other { name: option.name.clone(), value: None, also };
-            match edits.add(self, parts, option, stands, &becomes) {
+            match edits.add(self, parts, option, place, &becomes) {
                 Ok(file) => return Ok(format!("{file}: {}", words(option, &becomes))),
                 Err(NotEdited::Vendors(settings, _)) if of_vendor.is_none() => of_vendor = Some(settings),
                 Err(not) => {
@@ -368,12 +370,9 @@ impl Given {
     }
 
     /// Returns faults of the process that come from no text, and so from no text that was edited.
-    fn not_in_texts(&self, rules: &Rules, target: &Version, said: &[Said], stands: &[Stands]) -> Vec<FlagFault> {
-        let fixed = |name: &str| {
-            said.iter().zip(stands).any(|(said, stands)| said.name == name && matches!(stands, Stands::Fixed(_)))
-        };
+    fn not_in_texts(&self, rules: &Rules, target: &Version, options: &[SetOption]) -> Vec<FlagFault> {
         let faults = self.faults(&self.running, rules, target).into_iter();
-        faults.filter(|fault| fixed(fault.subject())).collect()
+        faults.filter(|fault| is_fixed(options, fault.subject())).collect()
     }
 
     /// Returns the faults of these options that prevent an upgrade to the version.
@@ -393,18 +392,16 @@ impl Given {
     ///
     /// # Errors
     /// Where it is set, if quorate does not edit it there.
-    pub(crate) fn with_value(
-        &self,
-        (name, value): (&str, &str),
-        is_same: &dyn Fn(&str) -> bool,
-    ) -> Result<Self, String> {
+    pub(crate) fn with_value(&self, name: &str, value: &str, is_same: &dyn Fn(&str) -> bool) -> Result<Self, String> {
         let parts = self.parts();
         let mut edits = Edits::default();
-        for (said, stands) in self.said(&parts).iter().filter(|(said, _)| said.name == name && !is_same(&said.value)) {
+        let options = self.options(&parts);
+        let differing = options.iter().filter(|set| set.option.name == name && !is_same(&set.option.value));
+        for SetOption { option: said, place } in differing {
             // JSON's text is also one in YAML.
             let value = if said.by == By::Key { format!("{value:?}") } else { value.to_owned() };
             let becomes = Becomes::Other { name: name.to_owned(), value: Some(value), also: None };
-            edits.add(self, &parts, said, stands, &becomes).map_err(|not| not.words(&mut BTreeSet::new()))?;
+            edits.add(self, &parts, said, place, &becomes).map_err(|not| not.words(&mut BTreeSet::new()))?;
         }
         edits.made(self, &parts)
     }
@@ -442,10 +439,24 @@ impl Given {
     }
 }
 
-fn variable(name: &str, value: &str, stands: Stands) -> Option<(Said, Stands)> {
+/// Whether an option is set in a place that quorate does not edit.
+fn is_fixed(options: &[SetOption], name: &str) -> bool {
+    options.iter().any(|set| set.option.name == name && matches!(set.place, Stands::Fixed(_)))
+}
+
+/// Returns the option that a key of the configuration file sets.
+fn key(file: &File, number: usize, place: &KeyPlace) -> SetOption {
+    let Key { name, value, shape } = place.key.clone();
+    let fixed = file.fixed.as_ref().map(|why| Stands::Fixed(format!("{}: {why}", file.path)));
+    let option = Said { name, value, by: By::Key, uses: Vec::new(), shape };
+    SetOption { option, place: fixed.unwrap_or(Stands::Key(number)) }
+}
+
+/// Returns the option that a variable sets, if it is one of etcd's.
+fn variable(name: &str, value: &str, place: Stands) -> Option<SetOption> {
     let name = option_of_variable(name)?;
-    let (value, uses) = (value.to_owned(), Vec::new());
-    Some((Said { name, value, by: By::Variable, uses, shape: Shape::Text }, stands))
+    let option = Said { name, value: value.to_owned(), by: By::Variable, uses: Vec::new(), shape: Shape::Text };
+    Some(SetOption { option, place })
 }
 
 #[cfg(test)]

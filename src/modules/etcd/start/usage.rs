@@ -46,7 +46,8 @@ exit 0
 pub(crate) async fn compare(
     call: &Call<'_>,
     all: [&Flags; 2],
-    (rules, version): (&Rules, &Version),
+    rules: &Rules,
+    version: &Version,
     facts: &Facts,
     place: &Installed,
 ) -> Result<(), Failure> {

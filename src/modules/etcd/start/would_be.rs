@@ -38,7 +38,7 @@ impl Files {
         Self::plan_with(call, facts, hop, Vec::new()).await
     }
 
-    /// Like `plan`, but with additional files of quorate's own.
+    /// Plans the changes for the call's files, for options that the version does not take, and for additional files of quorate's own.
     pub(crate) async fn plan_with(
         call: &Call<'_>,
         facts: &Facts,
@@ -68,7 +68,7 @@ impl Files {
                 return Err(refused(call.host, units.not_read(&file.dest, &start)));
             }
         }
-        start.judge(&call.probe, facts, (rules, hop.from, target), &all).await?;
+        start.judge(&call.probe, facts, rules, hop.from, target, &all).await?;
         let mut files = Self { rewritten, ..Self::default() };
         let has_pattern =
             start.environment_files.iter().chain(&facts.state.environment_files()).any(|(path, _)| is_pattern(path));
@@ -95,7 +95,8 @@ pub(crate) async fn judge_own(
     call: &Call<'_>,
     probe: &Probe,
     facts: &Facts,
-    by: (&Rules, &Version),
+    rules: &Rules,
+    version: &Version,
     own: Vec<Wanted>,
 ) -> Result<(), Failure> {
     // The operator's files are rendered for this call's host. Those of another host are checked when that host is.
@@ -104,13 +105,13 @@ pub(crate) async fn judge_own(
     all.extend(own);
     let units = Units::of(probe.name(), facts, &all)?;
     units.say_command(probe, facts, &mut all).await?;
-    units.start(probe, facts, &all).await?.judge(probe, facts, (by.0, None, by.1), &all).await
+    units.start(probe, facts, &all).await?.judge(probe, facts, rules, None, version, &all).await
 }
 
 /// Whether one of the files is newer than the process, which then does not use it.
 async fn stale(probe: &Probe, facts: &Facts, all: &[Wanted]) -> Result<bool, Failure> {
     let files = all.iter().filter(|file| file.text.is_some()).map(|file| file.dest.as_str());
-    Ok(!newer(probe, facts, files).await?.is_empty())
+    Ok(!newer(probe, facts.running_unit(), files).await?.is_empty())
 }
 
 /// Returns the change for a file, if it needs one.
@@ -207,7 +208,8 @@ impl Units {
 pub(crate) async fn judge_unread(
     probe: &Probe,
     facts: &Facts,
-    by: (&Rules, &Version),
+    rules: &Rules,
+    version: &Version,
     unread: Vec<RemotePath>,
 ) -> Result<(), Failure> {
     let none = || refused(probe.name(), format!("{} has no unit file", facts.unit));
@@ -223,7 +225,7 @@ pub(crate) async fn judge_unread(
     drop_ins.extend(unread);
     drop_ins.sort_by(|a, b| a.name().cmp(b.name()));
     let then = service(probe, facts, &ReadAs { fragment, drop_ins }, &[]).await?;
-    Start::of_text(probe.name(), facts, &then)?.judge(probe, facts, (by.0, None, by.1), &[]).await
+    Start::of_text(probe.name(), facts, &then)?.judge(probe, facts, rules, None, version, &[]).await
 }
 
 impl Start {
@@ -284,7 +286,7 @@ async fn texts(
 ) -> Result<Vec<(RemotePath, String)>, Failure> {
     let mut texts = Vec::new();
     for path in std::iter::once(&files.fragment).chain(&files.drop_ins) {
-        texts.push((path.clone(), text((probe, &facts.seen), path, new).await?));
+        texts.push((path.clone(), text(probe, &facts.seen, path, new).await?));
     }
     Ok(texts)
 }
@@ -322,7 +324,7 @@ fn unclear(probe: &Probe, path: &RemotePath, why: &str) -> Failure {
 }
 
 /// Returns the new text of a file, or the one on the host.
-async fn text((probe, seen): (&Probe, &Seen), path: &RemotePath, new: &[Wanted]) -> Result<String, Failure> {
+async fn text(probe: &Probe, seen: &Seen, path: &RemotePath, new: &[Wanted]) -> Result<String, Failure> {
     if let Some(file) = new.iter().find(|file| file.dest == *path) {
         return Ok(file.text.clone().unwrap_or_default());
     }
@@ -337,7 +339,9 @@ impl Start {
         &self,
         probe: &Probe,
         facts: &Facts,
-        (rules, from, target): (&Rules, Option<&Version>, &Version),
+        rules: &Rules,
+        from: Option<&Version>,
+        target: &Version,
         all: &[Wanted],
     ) -> Result<(), Failure> {
         let (host, unit) = (probe.name(), &facts.unit);
@@ -347,7 +351,7 @@ impl Start {
             if *optional && !new && !matches!(facts.seen.content(probe, path).await?, Content::Bytes(_)) {
                 continue;
             }
-            let text = text((probe, &facts.seen), path, all).await?;
+            let text = text(probe, &facts.seen, path, all).await?;
             environment.extend(environment_of(&text).certain().map_err(|why| unclear(probe, path, &why))?);
         }
         let (argv, environment) = match &facts.launch {
@@ -361,9 +365,9 @@ impl Start {
                     );
                     return Err(refused(host, what));
                 }
-                (argv, launch.start(probe, facts, environment).await?.1)
+                (argv, launch.start(probe, facts.running_unit(), environment).await?.1)
             }
-            Some(launch) => launch.start(probe, facts, environment).await?,
+            Some(launch) => launch.start(probe, facts.running_unit(), environment).await?,
             None => {
                 let argv = with_variables(&self.command, &environment);
                 let argv = argv.certain().map_err(|why| refused(host, format!("ExecStart of {unit}: {why}")))?;
@@ -371,7 +375,7 @@ impl Start {
             }
         };
         let flags = Flags::from_process(&argv, &environment);
-        let flags = config_file::with_file((probe, &facts.seen), &facts.cwd, flags, all).await?;
+        let flags = config_file::with_file(probe, &facts.seen, &facts.cwd, flags, all).await?;
         same_options(unit, &facts.flags, &flags, &IDENTITY).map_err(|what| refused(host, what))?;
         stays_there(facts, &flags).map_err(|what| refused(host, what))?;
         let shut_out = from.map(|from| flags.shuts_out(rules, from, target)).unwrap_or_default();

@@ -65,15 +65,11 @@ impl Deposit {
             None => PathBuf::new(),
         };
         let client = Client::new(&address, &environment, Patience::Long).map_err(wrong)?;
-        Self::new(client, (&cluster, call.run, &name), staged).map_err(wrong)
+        Self::new(client, &cluster, call.run, &name, staged).map_err(wrong)
     }
 
     /// Returns the deposit of a backup with the IDs of its cluster and run, and its own name.
-    pub(super) fn new(
-        client: Client,
-        (cluster, run, name): (&str, &str, &str),
-        staged: PathBuf,
-    ) -> Result<Self, String> {
+    pub(super) fn new(client: Client, cluster: &str, run: &str, name: &str, staged: PathBuf) -> Result<Self, String> {
         let (cluster, folder) = (client.at([cluster])?, client.at([cluster, run, name])?);
         Ok(Self { client, cluster, folder, staged })
     }

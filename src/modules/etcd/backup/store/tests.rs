@@ -45,7 +45,7 @@ impl Here {
     }
 
     fn deposit(&self, run: &str) -> Deposit {
-        Deposit::new(self.client("etcd", Store::SECRET_KEY), ("c1", run, "h1"), self.folder.path().to_owned()).unwrap()
+        Deposit::new(self.client("etcd", Store::SECRET_KEY), "c1", run, "h1", self.folder.path().to_owned()).unwrap()
     }
 
     async fn send(&self, run: &str) {

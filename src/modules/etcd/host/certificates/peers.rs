@@ -12,7 +12,11 @@ use crate::modules::{Call, Failure};
 use super::{Facts, PEM_CAP, path_of};
 
 /// The first and the last version of an upgrade.
-pub(crate) type FromTo<'v> = (&'v Version, &'v Version);
+#[derive(Clone, Copy)]
+pub(crate) struct FromTo<'v> {
+    pub(crate) from: &'v Version,
+    pub(crate) to: &'v Version,
+}
 
 /// Options that turn off the address check (etcd CHANGELOG-3.2 and -3.3; v3.6.16 embed/config.go).
 const SKIPS_ADDRESSES: [&str; 2] =
@@ -49,7 +53,7 @@ pub(super) fn judge(
     options: &[&str],
     shown: &Certificate,
     flags: &Flags,
-    (from, to): FromTo<'_>,
+    FromTo { from, to }: FromTo<'_>,
 ) -> Result<Vec<String>, String> {
     let is = |option: &str| options.contains(&option);
     let (peers, servers) = (is("peer-cert-file"), is("cert-file") || is("peer-cert-file"));
@@ -87,7 +91,7 @@ pub(crate) async fn tell_addresses(
     call: &Call<'_>,
     facts: &Facts,
     view: &MemberView,
-    (from, to): FromTo<'_>,
+    FromTo { from, to }: FromTo<'_>,
 ) -> Result<(), Failure> {
     let (flags, probe) = (&facts.flags, &call.probe);
     let Some(path) = flags.peer_tls().0.filter(|_| !looks_at_addresses(flags, from) && looks_at_addresses(flags, to))
@@ -164,7 +168,7 @@ mod tests {
         from: &str,
         to: &str,
     ) -> Result<Vec<String>, String> {
-        judge(options, shown, &flags(words), (&from.parse().unwrap(), &to.parse().unwrap()))
+        judge(options, shown, &flags(words), FromTo { from: &from.parse().unwrap(), to: &to.parse().unwrap() })
     }
 
     const PEER: &[&str] = &["client-cert-file", "peer-cert-file"];

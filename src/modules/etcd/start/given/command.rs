@@ -3,11 +3,11 @@
 use crate::etcd::{By, Flags, Said, Shape, Spoken, spoken};
 use crate::remote::{Expanded, expanded, pieces, split_variable, variables_in, whole_variable};
 
-use super::{Given, Parts, Set, Stands};
+use super::{Given, Parts, Set, SetOption, Stands};
 
 impl Given {
     /// Returns the flags, and where each one is set.
-    pub(super) fn of_command(&self, parts: &Parts) -> Vec<(Said, Stands)> {
+    pub(super) fn of_command(&self, parts: &Parts) -> Vec<SetOption> {
         if self.launched.is_some() {
             return Vec::new();
         }
@@ -17,10 +17,11 @@ impl Given {
         let mut all = Vec::new();
         for option in spoken(&texts) {
             let (Some(first), Some(last)) = (words.get(option.first), words.get(option.last)) else { continue };
-            let stands = self.flag(parts, &words, (&option, &flags), first, last).unwrap_or_else(Stands::Fixed);
+            let stands = self.flag(parts, &words, &option, &flags, first, last).unwrap_or_else(Stands::Fixed);
             let written = parts.command.get(first.word..=last.word).unwrap_or_default();
             let uses = written.iter().flat_map(|word| variables_in(word)).collect();
-            all.push((Said { name: option.name, value: option.value, by: By::Flag, uses, shape: Shape::Text }, stands));
+            let option = Said { name: option.name, value: option.value, by: By::Flag, uses, shape: Shape::Text };
+            all.push(SetOption { option, place: stands });
         }
         all
     }
@@ -30,7 +31,8 @@ impl Given {
         &self,
         parts: &Parts,
         words: &[Expanded],
-        (option, flags): (&Spoken, &Flags),
+        option: &Spoken,
+        flags: &Flags,
         first: &Expanded,
         last: &Expanded,
     ) -> Result<Stands, String> {
@@ -41,7 +43,7 @@ impl Given {
             let (Some(from), Some(to), true) = (first.piece, last.piece, first.word == last.word) else {
                 return Err(format!("`{head}` in ExecStart, which ends with its name, and its value comes after it"));
             };
-            let set = self.in_variable(parts, name, (option, flags))?;
+            let set = self.in_variable(parts, name, option, flags)?;
             return Ok(Stands::Pieces(set, from, to));
         }
         // The value is one of several words that come from the same variable.
@@ -49,7 +51,7 @@ impl Given {
             return Err(format!("`{}` in ExecStart, which starts with its value", written(last)));
         }
         if let Some(name) = whole_variable(head) {
-            let set = self.in_variable(parts, name, (option, flags))?;
+            let set = self.in_variable(parts, name, option, flags)?;
             return Ok(Stands::Whole(set, first.word, last.word));
         }
         if head.trim_start_matches('-').split('=').next() != Some(option.name.as_str()) {
@@ -64,7 +66,7 @@ impl Given {
 
     /// Returns where the effective value of a variable is set, if only these flags use it: in the last `Environment=`, which the last of the
     /// environment files overrides (systemd.exec(5), `EnvironmentFile=`).
-    fn in_variable(&self, parts: &Parts, name: &str, (option, flags): (&Spoken, &Flags)) -> Result<Set, String> {
+    fn in_variable(&self, parts: &Parts, name: &str, option: &Spoken, flags: &Flags) -> Result<Set, String> {
         let of_command = parts.command.iter().flat_map(|word| variables_in(word)).filter(|used| used == name).count();
         if of_command != 1 {
             return Err(format!("{name}, which ExecStart uses more than once"));

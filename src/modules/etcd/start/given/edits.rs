@@ -108,11 +108,8 @@ impl Edits {
             Stands::Words(first, last) => {
                 let file = of_unit(given, command.get(*first), Settings::ExecStart)?;
                 let (head, tail) = (written(file, command.get(*first)), written(file, command.get(*last)));
-                self.put_words(
-                    *first,
-                    *last,
-                    flag(head, tail, first == last, said, becomes).ok_or_else(|| odd(file, head))?,
-                );
+                let (head, tail) = flag(head, tail, first == last, said, becomes).ok_or_else(|| odd(file, head))?;
+                self.put_words(*first, *last, head, tail);
                 Ok(file.path.clone())
             }
             Stands::Pieces(set, first, last) => {
@@ -127,7 +124,7 @@ impl Edits {
                 edits.extend(made.1.filter(|_| first != last).map(|tail| (*last, tail)));
                 Ok(file.path.clone())
             }
-            Stands::Whole(set, first, last) => self.whole(given, parts, said, (*set, *first, *last), becomes),
+            Stands::Whole(set, first, last) => self.whole(given, parts, said, *set, *first..=*last, becomes),
             Stands::Variable(Set::Setting(number)) => {
                 let place = service.and_then(|service| service.environment_places().get(*number));
                 let file = of_unit(given, place, Settings::Environment)?;
@@ -168,7 +165,7 @@ impl Edits {
         }
     }
 
-    fn put_words(&mut self, first: usize, last: usize, (head, tail): (WordEdit, Option<WordEdit>)) {
+    fn put_words(&mut self, first: usize, last: usize, head: WordEdit, tail: Option<WordEdit>) {
         self.command.insert(first, head);
         self.command.extend(tail.filter(|_| first != last).map(|tail| (last, tail)));
     }
@@ -179,9 +176,11 @@ impl Edits {
         given: &Given,
         parts: &Parts,
         said: &Said,
-        (set, first, last): (Set, usize, usize),
+        set: Set,
+        words: std::ops::RangeInclusive<usize>,
         becomes: &Becomes,
     ) -> Result<RemotePath, NotEdited> {
+        let (first, last) = words.into_inner();
         let places = parts.service.as_ref().map(|service| service.command_places()).unwrap_or_default();
         let (file, value, bytes) = value_of(given, parts, set)?;
         let range = bytes_of(&bytes, &(0..value.len()));
@@ -210,7 +209,7 @@ impl Edits {
         let word = written(unit, places.get(first));
         match made {
             (WordEdit::Remove, tail) => {
-                self.put_words(first, last, (WordEdit::Remove, tail));
+                self.put_words(first, last, WordEdit::Remove, tail);
                 return Ok(unit.path.clone());
             }
             (WordEdit::Put(text), tail) => {
@@ -221,9 +220,9 @@ impl Edits {
                     Some(WordEdit::Put(text)) => Some(WordEdit::Put(text + &also)),
                     tail => tail,
                 };
-                self.put_words(first, last, (WordEdit::Put(behind), tail));
+                self.put_words(first, last, WordEdit::Put(behind), tail);
             }
-            (WordEdit::Keep, tail) => self.put_words(first, last, (WordEdit::Keep, tail)),
+            (WordEdit::Keep, tail) => self.put_words(first, last, WordEdit::Keep, tail),
         }
         Ok(file.path.clone())
     }
