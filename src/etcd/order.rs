@@ -1,6 +1,8 @@
 //! The order in which members are processed: unhealthy ones first, then followers, the leader last.
 
-use super::answer::Health;
+use std::collections::BTreeSet;
+
+use super::answer::{Health, MemberEntry};
 use super::view::{ClusterView, quorum};
 
 /// A member's place in the order; lower ranks come first.
@@ -32,17 +34,38 @@ pub fn next<'h>(view: &ClusterView, remaining: &'h [String]) -> Option<(&'h str,
 
 /// Checks that the cluster can do without a member that runs and does not serve. Such a member may still vote: if others serve although they are too few
 /// for a quorum, it does.
-pub(crate) fn may_mend(view: &ClusterView, host: &str) -> Result<(), String> {
-    let others = view.hosts.iter().filter(|(name, _)| *name != host).filter_map(|(_, told)| told.as_ref().ok());
-    let serving: Vec<_> = others.filter(|member| member.read.is_ok()).collect();
-    let Some(one) = serving.first() else { return Ok(()) };
-    let voters = one.members.iter().filter(|entry| !entry.learner).count();
-    if serving.len() >= quorum(voters) {
+///
+/// `members` is the member list; if it is empty, the hosts in the view count as the cluster. The members on the `unknown` hosts could not be asked. They
+/// may serve, and so may members that are missing from the view.
+pub(crate) fn may_mend(
+    view: &ClusterView,
+    host: &str,
+    members: &[MemberEntry],
+    unknown: &BTreeSet<String>,
+) -> Result<(), String> {
+    let others: Vec<_> = view.hosts.iter().filter(|(name, _)| *name != host).collect();
+    let voters = match members {
+        [] => others.len() + 1,
+        members => members.iter().filter(|entry| !entry.learner).count(),
+    };
+    let serving = view.voters_serving_without(host);
+    if serving >= quorum(voters) {
+        return Ok(());
+    }
+    if others.iter().any(|(_, answer)| answer.as_ref().is_ok_and(|member| member.read.is_ok())) {
+        return Err(format!(
+            "{host} does not serve, but the cluster may need its vote: only {serving} of {voters} members are known to serve; bring another member back first"
+        ));
+    }
+    // A restart costs nothing if the quorum is certainly lost, even with this member's vote.
+    let missing = members.len().saturating_sub(others.len() + 1);
+    let may_serve = missing + others.iter().filter(|(name, _)| unknown.contains(*name)).count();
+    if may_serve == 0 || may_serve + 1 < quorum(voters) {
         return Ok(());
     }
     Err(format!(
-        "{host} does not serve, but the cluster may need its vote: only {} of {voters} members are known to serve; bring another member back first",
-        serving.len()
+        "{host} does not serve, but the cluster may need its vote: {may_serve} of {voters} members could not be asked; include their hosts in the run, \
+         and check them with `quorate status`"
     ))
 }
 
@@ -81,20 +104,54 @@ mod tests {
     #[test]
     fn a_member_that_does_not_serve_is_kept_while_its_vote_may_be_needed() {
         let mut view = view(1, Some("h3"));
-        let entry = |id| crate::etcd::MemberEntry {
-            id,
-            name: String::new(),
-            peer_urls: vec![],
-            client_urls: vec![],
-            learner: false,
-        };
-        view.hosts.values_mut().flatten().for_each(|member| member.members = (1..=3).map(entry).collect());
-        assert_eq!(may_mend(&view, "h3"), Ok(()));
+
+        view.hosts.values_mut().flatten().for_each(|member| member.members = members(3));
+        assert_eq!(may_mend(&view, "h3", &members(3), &BTreeSet::new()), Ok(()));
         view.hosts.insert("h2".to_owned(), Err("refused".to_owned()));
-        assert!(may_mend(&view, "h3").unwrap_err().contains("only 1 of 3"));
+        assert!(may_mend(&view, "h3", &members(3), &BTreeSet::new()).unwrap_err().contains("only 1 of 3"));
         // No quorum is left that a restart could cost.
         view.hosts.insert("h1".to_owned(), Err("no leader".to_owned()));
-        assert_eq!(may_mend(&view, "h3"), Ok(()));
+        assert_eq!(may_mend(&view, "h3", &members(3), &BTreeSet::new()), Ok(()));
+    }
+
+    fn members(size: u64) -> Vec<MemberEntry> {
+        (1..=size)
+            .map(|id| MemberEntry { id, name: String::new(), peer_urls: vec![], client_urls: vec![], learner: false })
+            .collect()
+    }
+
+    /// Decides about h1. Each letter is another host, whose member serves (`s`), is down (`d`), or cannot be asked (`?`).
+    fn mend(members: &[MemberEntry], others: &str) -> Result<(), String> {
+        let mut view = ClusterView::default();
+        let mut unknown = BTreeSet::new();
+        for (id, state) in (1..).zip(format!("d{others}").chars()) {
+            let member = MemberView { members: members.to_vec(), ..MemberView::sample(id) };
+            view.hosts.insert(format!("h{id}"), if state == 's' { Ok(member) } else { Err(String::new()) });
+            unknown.extend((state == '?').then(|| format!("h{id}")));
+        }
+        may_mend(&view, "h1", members, &unknown)
+    }
+
+    #[test]
+    fn members_that_cannot_be_asked_are_not_a_lost_quorum() {
+        for (size, others) in [(2, "?"), (3, "??"), (3, "d?"), (3, "d"), (3, ""), (5, "dd??"), (0, "d?")] {
+            assert!(mend(&members(size), others).unwrap_err().contains("could not be asked"), "{size} {others}");
+        }
+    }
+
+    #[test]
+    fn a_member_is_mended_if_the_quorum_certainly_holds_or_is_certainly_lost() {
+        for (size, others) in [(1, ""), (2, "d"), (3, "ss"), (3, "dd"), (5, "sss?"), (5, "ddd?"), (0, "dd")] {
+            assert_eq!(mend(&members(size), others), Ok(()), "{size} {others}");
+        }
+    }
+
+    #[test]
+    fn a_learner_does_not_replace_the_vote_of_a_broken_member() {
+        let mut members = members(4);
+        members.last_mut().unwrap().learner = true;
+        assert!(mend(&members, "sds").unwrap_err().contains("only 1 of 3"));
+        assert_eq!(mend(&members, "ssd"), Ok(()));
     }
 
     #[test]

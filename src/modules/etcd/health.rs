@@ -291,7 +291,7 @@ mod tests {
         let hosts = [("h1", Ok(member(1))), ("h2", Ok(member(2))), ("h3", Err("forwarding is forbidden".to_owned()))];
         let hosts = hosts.into_iter().map(|(host, told)| (host.to_owned(), told)).collect();
         let not_asked = not_asked.then(|| "h3".to_owned()).into_iter().collect();
-        Look { view: ClusterView { hosts, ..ClusterView::default() }, lost: None, not_asked }
+        Look { view: ClusterView { hosts, ..ClusterView::default() }, not_asked, ..Look::default() }
     }
 
     #[test]

@@ -86,6 +86,8 @@ pub(crate) struct Look {
     pub(crate) lost: Option<Failure>,
     /// The hosts whose members could not be queried: that says nothing about these members.
     pub(crate) not_asked: BTreeSet<String>,
+    /// The hosts whose members gave no answer and may serve all the same, for that reason or any other.
+    pub(crate) unknown: BTreeSet<String>,
 }
 
 /// Whether the run was given permission to stop a member.
@@ -126,6 +128,9 @@ impl Look {
         }
         if is_not_asked(failure) {
             self.not_asked.insert(host.to_owned());
+        }
+        if failure.fault != Fault::Refused || is_misled(failure) || is_not_asked(failure) {
+            self.unknown.insert(host.to_owned());
         }
     }
 
@@ -251,6 +256,12 @@ impl Survey {
         Self { stopped: stopped.into_iter().collect(), ..self }
     }
 
+    /// Returns the survey without this one of the other members.
+    pub(crate) fn without_stranger(mut self, name: &str) -> Self {
+        self.strangers.retain(|(other, _)| other != name);
+        self
+    }
+
     /// Returns the survey with looks that leave out alarms of the kind `NOSPACE`: for modules that free space.
     pub(crate) fn past_no_space(self) -> Self {
         Self { past_no_space: true, ..self }
@@ -298,8 +309,14 @@ impl Survey {
         let on_hosts = join_all(self.facts.iter().map(|(host, facts)| ask_on_host(host, facts)));
         let strangers = join_all(self.strangers.iter().map(|(name, client)| self.ask_stranger(name, client.as_ref())));
         let (mut answers, of_strangers) = tokio::join!(on_hosts, strangers);
+        // A firewall may be all that keeps a member from answering another host.
+        let silent =
+            of_strangers.iter().filter(|answer| answer.view.is_err() && !self.stopped.contains_key(&answer.host));
+        let silent: Vec<String> = silent.map(|answer| answer.host.clone()).collect();
         answers.extend(of_strangers);
-        Look::of(answers, started.elapsed())
+        let mut look = Look::of(answers, started.elapsed());
+        look.unknown.extend(silent);
+        look
     }
 
     /// Queries a member through the host of another one.
@@ -393,6 +410,19 @@ impl Survey {
         let each = self.facts.values().flatten().map(|facts| leaves(facts, Stops { left, back: BACK }, gates));
         let later: Result<Vec<_>, NotNow> = join_all(each).await.into_iter().collect();
         Ok(later?.into_iter().flatten().collect())
+    }
+
+    /// Checks that the cluster can do without the host's member, which runs and does not serve.
+    pub(crate) async fn may_mend(&self, look: &Look, host: &str) -> Result<(), String> {
+        let members = match look.view.member_list() {
+            Some(members) => members.to_vec(),
+            // A member without a leader gives no complete view, but still has its list.
+            None => {
+                let lists = join_all(self.facts.values().flatten().map(|facts| facts.client.members())).await;
+                lists.into_iter().flatten().max_by_key(Vec::len).unwrap_or_default()
+            }
+        };
+        etcd::may_mend(&look.view, host, &members, &look.unknown)
     }
 
     /// Gathers the missing facts again where the host itself was reachable: a process may just have been starting.
@@ -491,6 +521,18 @@ mod tests {
         assert_eq!([of(0, 2), of(1, 1), of(0, 1)], [Fault::Unreachable, Fault::Unreachable, Fault::QuorumLost]);
         assert_eq!([of(1, 0), of(2, 0)], [Fault::QuorumLost, Fault::MemberDown]);
         assert_eq!(before_a_stop(&view(3, 0), 0, Fault::Failed), Fault::Failed);
+    }
+
+    #[test]
+    fn a_member_is_only_known_to_be_down_if_its_host_could_ask_it() {
+        let not_asked = serde_json::Map::from_iter([(crate::modules::NOT_ASKED.to_owned(), true.into())]);
+        let failures = [
+            ("h1", refused("h1", "stopped")),
+            ("h2", refused("h2", "no tunnel").with(not_asked)),
+            ("h3", Failure::lost("no route")),
+        ];
+        let answers = failures.map(|(host, failure)| MemberAnswer { host: host.to_owned(), view: Err(failure) });
+        assert_eq!(Vec::from_iter(Look::of(answers.into(), Duration::ZERO).unknown), ["h2", "h3"]);
     }
 
     /// Under load a member may miss a read now and then: that does not shorten the minute, but a member that stays away does.

@@ -175,11 +175,10 @@ async fn to_mend(request: &PermissionRequest<'_>, hosts: Vec<OnHost>, said: &str
     let Some(broken) = unless_stopped(request.fleet, said, Box::pin(Broken::first(request.fleet, hosts))).await? else {
         return Ok(None);
     };
-    let view = match Around::of(request, &broken.host).await {
-        Ok(around) => around.survey.look().await,
-        Err(_) => ClusterView::default(),
-    };
-    Ok(Some(mending::choice(request.fleet, broken, &view)))
+    let all = OfHosts::gather(request).await;
+    let survey = Box::pin(all.survey_to_mend(&broken.host)).await;
+    let look = survey.reached().await;
+    Ok(Some(mending::choice(request.fleet, broken, &survey, &look).await))
 }
 
 /// Waits until a member is back. Without a `limit`, the size of its data decides how long that may take.

@@ -40,6 +40,38 @@ impl<'w> OfHosts<'w> {
         Self { facts: join_all(each).await, fleet: request.fleet }
     }
 
+    /// Returns the survey of the cluster of a broken member, which may be unable to say which cluster that is.
+    pub(super) async fn survey_to_mend(&self, host: &str) -> Survey {
+        match Around::among(self, host).await {
+            Ok(around) if !around.entries.is_empty() => around.survey,
+            Ok(around) => self.survey_of_hosts(Some(around.id)),
+            Err(_) => self.survey_that_lists(host).await.unwrap_or_else(|| self.survey_of_hosts(None)),
+        }
+    }
+
+    /// Returns the survey of the other members of the cluster whose member list names this host.
+    async fn survey_that_lists(&self, host: &str) -> Option<Survey> {
+        let running =
+            self.facts.iter().filter_map(|(other, facts)| Some((facts.as_ref().ok()?.data.identity.cluster, *other)));
+        let one_of_each: BTreeMap<u64, &str> = running.collect();
+        for other in one_of_each.into_values() {
+            let Ok(around) = Around::among(self, other).await else { continue };
+            if let Some(entry) = around.entries.iter().find(|entry| is_on(self.fleet, host, entry)) {
+                return Some(around.survey.without_stranger(&name_of(entry)));
+            }
+        }
+        None
+    }
+
+    /// Returns the survey of all known hosts, except those whose members are known to belong to another cluster than this one.
+    fn survey_of_hosts(&self, cluster: Option<u64>) -> Survey {
+        let hosts = self.facts.iter().filter(|(_, facts)| match (facts, cluster) {
+            (Ok(facts), Some(cluster)) => facts.data.identity.cluster == cluster,
+            _ => true,
+        });
+        Survey::around(hosts.map(|(host, facts)| ((*host).to_owned(), facts.clone())).collect(), Vec::new())
+    }
+
     /// Returns the host of a member that is not running, with its failure: that says more than a connection from another host.
     fn stopped_host(&self, entry: &MemberEntry, running: &BTreeMap<String, Facts>) -> Option<(String, Failure)> {
         let mut on_host =

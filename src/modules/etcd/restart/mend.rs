@@ -46,7 +46,7 @@ pub(super) async fn if_broken(call: &Call<'_>, unit: &str) -> Result<Option<Outc
         return Ok(Some(done));
     }
     if broken.trouble != Trouble::Stopped {
-        etcd::may_mend(&survey.look().await, host).map_err(|why| refused(host, why))?;
+        survey.may_mend(&survey.reached().await, host).await.map_err(|why| refused(host, why))?;
     }
     let act = format!("restart {unit}, which does not serve");
     match change {
