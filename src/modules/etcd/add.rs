@@ -134,7 +134,6 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
     at_work::wait_everywhere(call.fleet, super::unit_of(call), call.say).await?;
     let survey = survey(call.fleet, super::unit_of(call), None).await;
     let told = told(call, &survey).await?;
-
     let gone = replaced(call, &told, name)?;
     let staying: Vec<&MemberEntry> = told.members.iter().filter(|entry| Some(entry.id) != gone).collect();
     let others: Vec<MemberEntry> = staying.iter().copied().filter(|entry| entry.peer_urls != urls).cloned().collect();
@@ -152,7 +151,6 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
             text: format!("{name} does not serve, or the run leaves out its host; it is not backed up or updated"),
         })?;
     }
-
     let mut result = fact(&told, &others, name, &urls);
     if let Some(fact) = result.get_mut("ansible_facts").and_then(|facts| facts.get_mut("etcd_added")) {
         fact["replaces"] = json!(gone.is_some());
@@ -198,7 +196,6 @@ async fn send_addition(told: &Told<'_>, urls: &[String]) -> Result<(), String> {
             told.facts.client.send("POST", &format!("{prefix}/cluster/member/add"), &body).await
         }
     };
-
     let answer = sent.map_err(|error| format!("{error}; run again: it continues where it stopped"))?;
     if !matches!(answer.status, 200 | 201) {
         let said: String = String::from_utf8_lossy(&answer.body).trim().chars().take(200).collect();
@@ -263,7 +260,6 @@ async fn accept_each_other(call: &Call<'_>, survey: &Survey) -> Result<(), Failu
         let probe = facts.client.probe();
         let theirs = read_pem(probe, named("peer-trusted-ca-file").or_else(|| named("peer-ca-file"))).await?;
         let shown = read_pem(probe, named("peer-cert-file")).await?;
-
         if let Some(why) = certificate.as_ref().and_then(|pem| facts.flags.rejects(Side::Peers, pem)) {
             return Err(
                 refused(call.host, format!("{host} would reject the new member's certificate: {why}")).with_next(ALLOW)

@@ -20,7 +20,6 @@ use serde_json::{Map, json};
 
 use crate::etcd::{self, Alarm, Api, MemberView};
 use crate::events::{Fault, Kind};
-use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::row::{Argument, Retry, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Attributes, Change, Probe, RemotePath, RunOptions};
@@ -29,6 +28,7 @@ use crate::transport::BoxFuture;
 use super::checks::room;
 use super::cluster::quorum;
 use super::host::facts::Facts;
+use super::host::failures::followed_by;
 use super::host::tool;
 use super::release::scratch::{self, Copy};
 use super::{RELEASES, UNIT};

@@ -7,7 +7,6 @@ use serde_json::{Map, Value, json};
 
 use crate::etcd::{self, Alarm, Api, Behind, MemberView, StoreState, Worth};
 use crate::events::{Cause, Fault, Kind};
-use crate::modules::etcd::host::failures::{followed_by, quoted};
 use crate::modules::row::{Argument, NeedsTurn, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::playbook::Variable;
@@ -17,6 +16,7 @@ use crate::transport::BoxFuture;
 use super::cluster::at_work;
 use super::cluster::survey::{Survey, fault_by_quorum, serving, survey};
 use super::host::facts::Facts;
+use super::host::failures::{followed_by, quoted};
 use super::member::catch_up;
 use super::{ACCEPT_DOWNTIME, UNIT};
 

@@ -6,7 +6,6 @@ use serde_json::{Map, json};
 
 use crate::etcd::{ClusterVersion, ClusterView, MemberView, may_stop, minor_of, since};
 use crate::events::{Cause, Fault, Kind};
-use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::row::{Argument, CheckMode, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome};
 use crate::transport::BoxFuture;
@@ -16,6 +15,7 @@ use super::cluster::same_data::same_data;
 use super::cluster::survey::{Look, fault_by_quorum, serving, survey};
 use super::downgrade::DOWNGRADE;
 use super::host::facts::cluster_text;
+use super::host::failures::followed_by;
 use super::release::versions;
 
 /// The leader checks every 5 s (2.1, 2.2) whether all members have the new minor (etcd v2.1.1 etcdserver/server.go, read 2026-11-24; seen within 5 s

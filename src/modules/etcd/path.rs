@@ -7,7 +7,6 @@ use serde_json::{Map, Value, json};
 
 use crate::etcd::{self, Api, ENABLE_V2, First, MemberView, Rules, Step, WayBack};
 use crate::events::{Fault, Kind, PathStep};
-use crate::modules::etcd::host::failures::combined;
 use crate::modules::row::{Argument, CheckMode, Row, Shape, joined};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::transport::BoxFuture;
@@ -19,6 +18,7 @@ use super::cluster::quorum;
 use super::cluster::survey::{Survey, survey};
 use super::downgrade::{DOWNGRADE, judged};
 use super::host::facts::Facts;
+use super::host::failures::combined;
 use super::host::next_start::{self, next_flags};
 use super::release::known_faults::known_faults;
 use super::release::rules::rules;

@@ -7,7 +7,6 @@ use serde_json::json;
 
 use crate::etcd::{Rules, WayBack};
 use crate::events::{Fault, Kind};
-use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::row::{Argument, NeedsTurn, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Change, SURROUNDINGS, UnitAction};
@@ -20,6 +19,7 @@ use super::cluster::broken::Mending;
 use super::cluster::survey::{joint_survey, survey};
 use super::host::certificates;
 use super::host::facts::Facts;
+use super::host::failures::followed_by;
 use super::host::installed::Installed;
 use super::host::next_start::{is_read, next_flags, next_start, see};
 use super::host::unit::unit_on;
@@ -190,7 +190,6 @@ async fn reread(call: &Call<'_>, change: &Change, facts: &Facts, version: &Versi
     (call.say)(Kind::ActBegins { host: call.host.to_owned(), act })?;
     change.unit(&facts.unit, UnitAction::DaemonReload, false).await?;
     let facts = Facts::gather(call.fleet, &call.probe, &facts.unit).await?;
-
     preflight::by_order(call.host, &facts.unit, &facts.state).map_err(after_reload)?;
     same_member(call, &facts, version).await.map_err(after_reload)?;
     let after = settings(call, &facts).await?;

@@ -10,11 +10,11 @@ use semver::Version;
 
 use crate::etcd::{self, ENABLE_V2, Flags, V2Left, minor_of, since};
 use crate::events::{Fault, Kind};
-use crate::modules::etcd::host::failures::without_host;
 use crate::modules::{Call, Failure, refused};
 use crate::remote::{Attributes, Change, RemotePath, RunOptions};
 
 use crate::modules::etcd::host::facts::Facts;
+use crate::modules::etcd::host::failures::without_host;
 use crate::modules::etcd::host::tool::{self, ETCDUTL, Tool};
 use crate::modules::etcd::release::scratch;
 

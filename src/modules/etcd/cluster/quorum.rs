@@ -4,12 +4,12 @@ use futures_util::future::join_all;
 
 use crate::etcd;
 use crate::events::Fault;
-use crate::modules::etcd::host::failures::{followed_by, is_not_running};
 use crate::modules::{Failure, Fleet};
 use crate::remote::UnitState;
 
 use super::survey::PAUSE;
 use crate::modules::etcd::host::facts::Facts;
+use crate::modules::etcd::host::failures::{followed_by, is_not_running};
 use crate::modules::etcd::host::unit::unit_on;
 
 /// For how many looks a cluster must lack its quorum if members only know no leader: they also know none during an election, which takes one to two

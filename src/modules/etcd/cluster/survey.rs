@@ -9,13 +9,13 @@ use futures_util::future::join_all;
 
 use crate::etcd::{self, ClusterView, MemberView, NotNow, may_stop};
 use crate::events::Fault;
-use crate::modules::etcd::host::failures::{is_not_running, mark_not_running, without_host};
 use crate::modules::guard::shutdowns::{Stops, allow, unless_held};
 use crate::modules::{Failure, Fleet, refused};
 
 use crate::modules::etcd::client::Client;
 use crate::modules::etcd::host::facts::{Facts, is_misled, is_not_asked};
 pub(crate) use crate::modules::etcd::host::facts::{PATIENCE, PAUSE};
+use crate::modules::etcd::host::failures::{is_not_running, mark_not_running, without_host};
 
 /// How long looks are repeated while all members serve reads: no member is down then, so waiting costs nothing, while a halt because of a slow minute
 /// leaves a rolling play half done. This applies to a look that takes too long, to terms that differ while leaders change, and to a member that is

@@ -291,7 +291,6 @@ async fn conditions(request: &PermissionRequest<'_>) -> Vec<Condition> {
         let Ok(around) = Around::among(&all, &on.host).await else { continue };
         let (members, cluster) = (around.entries.len().max(around.survey.facts.len()), format!("{:x}", around.id));
         let Look { view, lost, .. } = around.survey.reached().await;
-
         let out = view.hosts.iter().filter_map(|(host, told)| Some((host.clone(), outage(told)?))).collect();
         left.retain(|on| !view.hosts.contains_key(&on.host));
         if lost.as_ref().is_none_or(|lost| !is_lost(lost)) && !found.iter().any(|known| known.cluster == cluster) {

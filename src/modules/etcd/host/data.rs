@@ -49,7 +49,6 @@ impl Data {
     /// Refuses when there is no member's log.
     pub(crate) async fn find(probe: &Probe, cwd: &str, flags: &Flags) -> Result<Self, Failure> {
         let host = probe.name();
-
         let dir = directory(host, cwd, &flags.data_dir())?;
         let log = flags.wal_dir().map(|dir| directory(host, cwd, dir)).transpose()?;
         let args = [dir.as_str(), log.as_ref().map_or("", RemotePath::as_str)];

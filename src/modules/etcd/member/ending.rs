@@ -4,7 +4,6 @@ use std::time::{Duration, Instant};
 
 use crate::etcd::{ClusterVersion, ClusterView, WayBack, is_to_blame, may_stop, refuses_risen};
 use crate::events::{Fault, Kind};
-use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::{Failure, Outcome, refused};
 use crate::remote::{Receipt, Swap, TakeBack, Transaction, TransactionEnd};
 
@@ -13,6 +12,7 @@ use super::watch::{self, Watched};
 use super::{Roll, outcome};
 use crate::modules::etcd::cluster::survey::{fault_by_quorum, fault_of, is_lost, serving};
 use crate::modules::etcd::host::facts::Facts;
+use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::etcd::host::installed::running;
 use crate::modules::etcd::host::next_start::{is_read, next_start, see};
 use crate::modules::etcd::host::tool::Tool;

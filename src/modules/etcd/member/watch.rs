@@ -7,7 +7,6 @@ use tokio::sync::Notify;
 
 use crate::etcd::{self, Api, CatchUp, ClusterView, Lag, NotNow};
 use crate::events::{Fault, Kind, Phase};
-use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::{Call, Failure};
 use crate::remote::{LogLine, Probe, Receipt, RemoteError, Transaction, TransactionEnd, TransactionState};
 use crate::transport::ExecError;
@@ -15,6 +14,7 @@ use crate::transport::ExecError;
 use super::Roll;
 use super::permission::Permission;
 use crate::modules::etcd::cluster::survey::Survey;
+use crate::modules::etcd::host::failures::followed_by;
 use crate::modules::etcd::host::installed::running;
 
 /// The pause between two looks. A member's turn has four steps that end between two of them.

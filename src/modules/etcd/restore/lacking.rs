@@ -3,10 +3,10 @@
 use futures_util::future::join_all;
 
 use crate::etcd;
-use crate::modules::etcd::host::failures::combined;
 use crate::modules::{Call, Failure};
 
 use super::archive::Backup;
+use crate::modules::etcd::host::failures::combined;
 use crate::modules::etcd::host::tool;
 use crate::modules::etcd::host::unit::unit_on;
 use crate::modules::etcd::release::Origin;

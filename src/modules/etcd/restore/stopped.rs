@@ -6,7 +6,6 @@ use futures_util::future::join_all;
 use semver::Version;
 
 use crate::etcd::{self, Flags, Rules};
-use crate::modules::etcd::host::failures::{combined, followed_by};
 use crate::modules::{Call, Failure, Fleet, refused};
 use crate::remote::{Probe, RemotePath, UnitState};
 
@@ -14,6 +13,7 @@ use super::archive::Backup;
 use super::start::FIRST_START;
 use crate::modules::etcd::host::command::next_command;
 use crate::modules::etcd::host::config_file;
+use crate::modules::etcd::host::failures::{combined, followed_by};
 use crate::modules::etcd::host::next_start::is_read;
 use crate::modules::etcd::host::program::version_of;
 use crate::modules::etcd::host::seen::Seen;

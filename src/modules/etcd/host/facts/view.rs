@@ -6,12 +6,12 @@ use semver::Version;
 
 use crate::etcd::{self, Health, MemberView, Rules, Side, WalIdentity};
 use crate::events::{Fault, Kind};
-use crate::modules::etcd::host::failures::without_host;
 use crate::modules::{Call, Failure, NOT_ASKED};
 
 use super::super::certificates;
 use super::{Facts, Pair, refused};
 use crate::modules::etcd::client::ClientError;
+use crate::modules::etcd::host::failures::without_host;
 
 /// The key in a failure's result that names the member which answered instead of the host's own.
 const ANSWERED_BY: &str = "answered_by";

@@ -43,7 +43,7 @@ fn unit(lines: &str) -> String {
 
 /// Checks the rewritten texts of one unit and one environment file.
 #[track_caller]
-fn becomes(target: &str, exec: &str, env: &str, expected: (&str, &str)) {
+fn becomes(target: &str, (exec, env): (&str, &str), expected: (&str, &str)) {
     let before = given(&[(UNIT, &unit(exec))], &[(ENV, env)]);
     let after = before.rewritten(Rules::built_in(), &target.parse().unwrap(), false);
     assert_eq!((&after.faults, &after.left), (&Vec::new(), &Vec::new()));
@@ -73,29 +73,32 @@ fn flags_in_each_spelling_are_rewritten_and_nothing_else() {
     let env = "# --debug ETCD_DEBUG=1\nETCD_NAME=\"a\"\n";
     becomes(
         "3.4.13",
-        "ExecStart=/bin/etcd --debug --log-output=stderr",
-        env,
+        ("ExecStart=/bin/etcd --debug --log-output=stderr", env),
         ("ExecStart=/bin/etcd --debug --log-output=stderr", env),
     );
     becomes(
         "3.5.35",
-        "ExecStart=/bin/etcd \\\n    --debug \\\n    --x=1 -log-output stderr \\\n\t\"--log-package-levels=a=B c\"",
-        env,
+        (
+            "ExecStart=/bin/etcd \\\n    --debug \\\n    --x=1 -log-output stderr \\\n\t\"--log-package-levels=a=B c\"",
+            env,
+        ),
         ("ExecStart=/bin/etcd \\\n    --log-level=debug \\\n    --x=1 -log-outputs stderr", env),
     );
-    becomes("3.5.35", "ExecStart = /bin/etcd -debug=false --x=1", env, ("ExecStart = /bin/etcd --x=1", env));
+    becomes("3.5.35", ("ExecStart = /bin/etcd -debug=false --x=1", env), ("ExecStart = /bin/etcd --x=1", env));
     becomes(
         "3.5.35",
-        "ExecStart=/bin/etcd '--log-output=stdout'",
-        env,
+        ("ExecStart=/bin/etcd '--log-output=stdout'", env),
         ("ExecStart=/bin/etcd '--log-outputs=stdout'", env),
     );
-    becomes("3.5.35", "ExecStart=/bin/etcd --logger capnslog --x", env, ("ExecStart=/bin/etcd --logger=zap --x", env));
-    becomes("3.6.16", "ExecStart=/bin/etcd --enable-v2=true --proxy off", env, ("ExecStart=/bin/etcd", env));
+    becomes(
+        "3.5.35",
+        ("ExecStart=/bin/etcd --logger capnslog --x", env),
+        ("ExecStart=/bin/etcd --logger=zap --x", env),
+    );
+    becomes("3.6.16", ("ExecStart=/bin/etcd --enable-v2=true --proxy off", env), ("ExecStart=/bin/etcd", env));
     becomes(
         "3.4.13",
-        "ExecStart=/bin/etcd --ca-file ${CA} -peer-ca-file=/p%%x --x",
-        "CA=/ca\n",
+        ("ExecStart=/bin/etcd --ca-file ${CA} -peer-ca-file=/p%%x --x", "CA=/ca\n"),
         (
             "ExecStart=/bin/etcd --trusted-ca-file ${CA} --client-cert-auth=true -peer-trusted-ca-file=/p%%x -peer-client-cert-auth=true --x",
             "CA=/ca\n",
@@ -103,14 +106,15 @@ fn flags_in_each_spelling_are_rewritten_and_nothing_else() {
     );
     becomes(
         "3.7.3",
-        "ExecStart=/bin/etcd --experimental-initial-corrupt-check --experimental-memory-mlock \\\n --experimental-compact-hash-check-enabled=false",
-        env,
+        (
+            "ExecStart=/bin/etcd --experimental-initial-corrupt-check --experimental-memory-mlock \\\n --experimental-compact-hash-check-enabled=false",
+            env,
+        ),
         ("ExecStart=/bin/etcd --feature-gates=CompactHashCheck=false,InitialCorruptCheck=true --memory-mlock", env),
     );
     becomes(
         "3.7.3",
-        "ExecStart=/bin/etcd \"--feature-gates=A=true\" --experimental-initial-corrupt-check --x",
-        env,
+        ("ExecStart=/bin/etcd \"--feature-gates=A=true\" --experimental-initial-corrupt-check --x", env),
         ("ExecStart=/bin/etcd \"--feature-gates=A=true,InitialCorruptCheck=true\" --x", env),
     );
 }
@@ -159,23 +163,23 @@ fn variables_are_rewritten_where_they_stand() {
     let exec = "ExecStart=/bin/etcd";
     becomes(
         "3.5.35",
-        exec,
-        "# ETCD_DEBUG=true\nETCD_DEBUG=\"true\"\nETCD_LOG_PACKAGE_LEVELS=\"a=B\"\nETCD_LOG_OUTPUT='stderr'\nETCD_X=1",
+        (
+            exec,
+            "# ETCD_DEBUG=true\nETCD_DEBUG=\"true\"\nETCD_LOG_PACKAGE_LEVELS=\"a=B\"\nETCD_LOG_OUTPUT='stderr'\nETCD_X=1",
+        ),
         (exec, "# ETCD_DEBUG=true\nETCD_LOG_LEVEL=debug\nETCD_LOG_OUTPUTS='stderr'\nETCD_X=1"),
     );
     becomes(
         "3.4.13",
-        exec,
-        "ETCD_CA_FILE=/ca\nETCD_X=1\n",
+        (exec, "ETCD_CA_FILE=/ca\nETCD_X=1\n"),
         (exec, "ETCD_TRUSTED_CA_FILE=/ca\nETCD_CLIENT_CERT_AUTH=true\nETCD_X=1\n"),
     );
     let settings = "Environment=A=1 \"ETCD_DEBUG=true\" ETCD_LOG_PACKAGE_LEVELS=x B=2\nEnvironment=ETCD_PROXY=off\nExecStart=/bin/etcd";
-    becomes("3.6.16", settings, "", ("Environment=A=1 ETCD_LOG_LEVEL=debug B=2\nExecStart=/bin/etcd", ""));
+    becomes("3.6.16", (settings, ""), ("Environment=A=1 ETCD_LOG_LEVEL=debug B=2\nExecStart=/bin/etcd", ""));
     let ca = "Environment=ETCD_CA_FILE=/ca\nExecStart=/bin/etcd";
     becomes(
         "3.4.13",
-        ca,
-        "",
+        (ca, ""),
         ("Environment=ETCD_TRUSTED_CA_FILE=/ca ETCD_CLIENT_CERT_AUTH=true\nExecStart=/bin/etcd", ""),
     );
 }
@@ -184,8 +188,7 @@ fn variables_are_rewritten_where_they_stand() {
 fn of_a_flag_and_its_variable_only_one_remains() {
     becomes(
         "3.4.13",
-        "ExecStart=/bin/etcd --name=a --data-dir=${ETCD_DATA_DIR}",
-        "ETCD_NAME=a\nETCD_DATA_DIR=/d\n",
+        ("ExecStart=/bin/etcd --name=a --data-dir=${ETCD_DATA_DIR}", "ETCD_NAME=a\nETCD_DATA_DIR=/d\n"),
         ("ExecStart=/bin/etcd --name=a", "ETCD_DATA_DIR=/d\n"),
     );
     let other = given(&[(UNIT, &unit("ExecStart=/bin/etcd --name=a"))], &[(ENV, "ETCD_NAME=b\n")]);

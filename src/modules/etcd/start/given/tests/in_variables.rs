@@ -8,26 +8,29 @@ const EXEC: &str = "ExecStart=/usr/bin/etcd --name=a $DAEMON_ARGS";
 fn options_in_an_environment_file_are_rewritten_in_the_value() {
     becomes(
         "3.5.35",
-        EXEC,
-        "## etcd(1)\n# DAEMON_ARGS=\"--debug\"\nDAEMON_ARGS=\"--debug --x=1  --log-package-levels='a=B c' \\\n    -log-output stderr\"\nY='--debug'\n",
+        (
+            EXEC,
+            "## etcd(1)\n# DAEMON_ARGS=\"--debug\"\nDAEMON_ARGS=\"--debug --x=1  --log-package-levels='a=B c' \\\n    -log-output stderr\"\nY='--debug'\n",
+        ),
         (
             EXEC,
             "## etcd(1)\n# DAEMON_ARGS=\"--debug\"\nDAEMON_ARGS=\"--log-level=debug --x=1 \\\n    -log-outputs stderr\"\nY='--debug'\n",
         ),
     );
     // A variable that loses its last word becomes empty but stays, because something outside the unit's files may use it.
-    becomes("3.6.16", EXEC, "DAEMON_ARGS='--proxy off'\nA=1\n", (EXEC, "DAEMON_ARGS=''\nA=1\n"));
-    becomes("3.6.16", EXEC, "DAEMON_ARGS=--enable-v2 --x", (EXEC, "DAEMON_ARGS=--x"));
+    becomes("3.6.16", (EXEC, "DAEMON_ARGS='--proxy off'\nA=1\n"), (EXEC, "DAEMON_ARGS=''\nA=1\n"));
+    becomes("3.6.16", (EXEC, "DAEMON_ARGS=--enable-v2 --x"), (EXEC, "DAEMON_ARGS=--x"));
     becomes(
         "3.4.13",
-        EXEC,
-        "DAEMON_ARGS=\"--ca-file '/c a' --x\"\n",
+        (EXEC, "DAEMON_ARGS=\"--ca-file '/c a' --x\"\n"),
         (EXEC, "DAEMON_ARGS=\"--trusted-ca-file '/c a' --client-cert-auth=true --x\"\n"),
     );
     becomes(
         "3.7.3",
-        "ExecStart=/bin/etcd $A --feature-gates=B=true ${B}",
-        "A=\"--experimental-initial-corrupt-check --experimental-memory-mlock\"\nB=\"--x=y z\"\n",
+        (
+            "ExecStart=/bin/etcd $A --feature-gates=B=true ${B}",
+            "A=\"--experimental-initial-corrupt-check --experimental-memory-mlock\"\nB=\"--x=y z\"\n",
+        ),
         (
             "ExecStart=/bin/etcd $A --feature-gates=B=true,InitialCorruptCheck=true ${B}",
             "A=\"--memory-mlock\"\nB=\"--x=y z\"\n",
@@ -35,8 +38,7 @@ fn options_in_an_environment_file_are_rewritten_in_the_value() {
     );
     becomes(
         "3.7.3",
-        EXEC,
-        "DAEMON_ARGS=\"--x=1 --feature-gates='A=true' --experimental-initial-corrupt-check\"\n",
+        (EXEC, "DAEMON_ARGS=\"--x=1 --feature-gates='A=true' --experimental-initial-corrupt-check\"\n"),
         (EXEC, "DAEMON_ARGS=\"--x=1 --feature-gates='A=true',InitialCorruptCheck=true\"\n"),
     );
 }
@@ -45,7 +47,7 @@ fn options_in_an_environment_file_are_rewritten_in_the_value() {
 fn options_in_the_units_own_variables_are_rewritten_there() {
     let before = "Environment=\"A=%%1\" \"OPTS=--debug --x=%%1 \\\"--y=a b\\\" --log-output stderr\" B=2\nExecStart=/bin/etcd $OPTS";
     let after = before.replace("--debug", "--log-level=debug").replace("--log-output", "--log-outputs");
-    becomes("3.5.35", before, "", (&after, ""));
+    becomes("3.5.35", (before, ""), (&after, ""));
 }
 
 #[test]
@@ -71,31 +73,27 @@ fn the_effective_value_of_a_variable_is_edited() {
 #[test]
 fn a_variable_that_is_one_word_stays_one() {
     let exec = "ExecStart=/bin/etcd ${ETCD_OPTS} --x";
-    becomes("3.5.35", exec, "ETCD_OPTS=\"--debug\"\n", (exec, "ETCD_OPTS=\"--log-level=debug\"\n"));
-    becomes("3.5.35", exec, "ETCD_OPTS=--log-output=a b\n", (exec, "ETCD_OPTS=--log-outputs=a b\n"));
+    becomes("3.5.35", (exec, "ETCD_OPTS=\"--debug\"\n"), (exec, "ETCD_OPTS=\"--log-level=debug\"\n"));
+    becomes("3.5.35", (exec, "ETCD_OPTS=--log-output=a b\n"), (exec, "ETCD_OPTS=--log-outputs=a b\n"));
     // An empty word would make etcd stop reading its command line.
     becomes(
         "3.6.16",
-        "ExecStart=/bin/etcd ${OPT} off --x",
-        "OPT=--proxy\n",
+        ("ExecStart=/bin/etcd ${OPT} off --x", "OPT=--proxy\n"),
         ("ExecStart=/bin/etcd --x", "OPT=--proxy\n"),
     );
     becomes(
         "3.4.13",
-        "ExecStart=/bin/etcd \"${OPT}\" --x",
-        "OPT=-ca-file=/c\n",
+        ("ExecStart=/bin/etcd \"${OPT}\" --x", "OPT=-ca-file=/c\n"),
         ("ExecStart=/bin/etcd \"${OPT}\" -client-cert-auth=true --x", "OPT=-trusted-ca-file=/c\n"),
     );
     becomes(
         "3.4.13",
-        "ExecStart=/bin/etcd ${OPT} $CA --x",
-        "OPT=--ca-file\nCA=/c\n",
+        ("ExecStart=/bin/etcd ${OPT} $CA --x", "OPT=--ca-file\nCA=/c\n"),
         ("ExecStart=/bin/etcd ${OPT} $CA --client-cert-auth=true --x", "OPT=--trusted-ca-file\nCA=/c\n"),
     );
     becomes(
         "3.5.35",
-        "ExecStart=/bin/etcd ${OPT} capnslog --x",
-        "OPT=--logger\n",
+        ("ExecStart=/bin/etcd ${OPT} capnslog --x", "OPT=--logger\n"),
         ("ExecStart=/bin/etcd ${OPT} --x", "OPT=--logger=zap\n"),
     );
 }
