@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Map, json};
 
 use crate::etcd::{ClusterVersion, ClusterView, MemberView, may_stop, minor_of, since};
-use crate::events::{Fault, Kind};
+use crate::events::{Cause, Fault, Kind};
 use crate::modules::row::{Argument, CheckMode, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome};
 use crate::transport::BoxFuture;
@@ -15,6 +15,7 @@ use super::cluster::same_data::same_data;
 use super::cluster::survey::{Look, fault_by_quorum, serving, survey};
 use super::downgrade::DOWNGRADE;
 use super::host::facts::cluster_text;
+use super::host::failures::followed_by;
 use super::release::versions;
 
 /// The leader checks every 5 s (2.1, 2.2) whether all members have the new minor (etcd v2.1.1 etcdserver/server.go, read 2026-11-24; seen within 5 s
@@ -72,7 +73,7 @@ impl Module for EtcdHealth {
                 let reason = match verdict(view, call.host, goal).and_then(|()| ended(view, goal.filter(|_| down))) {
                     Ok(()) => {
                         if let (Some(goal), true) = (goal, call.change.is_some()) {
-                            same_data(&survey).await.map_err(|reason| differ(&reason))?.say(&call)?;
+                            same_data(&survey).await.map_err(differ)?.say(&call)?;
                             upgraded(&call, view, goal)?;
                         }
                         return Ok(outcome(view));
@@ -88,7 +89,7 @@ impl Module for EtcdHealth {
                     let after_a_stop = fault_by_quorum(serving(view), view.hosts.len());
                     let fault = look.fault(call.fleet, after_a_stop);
                     let not_reached = look.lost.clone().map(|lost| unfinished(lost, finishes));
-                    return Err(not_reached.unwrap_or_else(|| too_late(&look, goal, &reason, (limit, fault))));
+                    return Err(not_reached.unwrap_or_else(|| too_late(&look, goal, &reason, limit, fault)));
                 }
                 if reason != said {
                     said.clone_from(&reason);
@@ -155,12 +156,10 @@ fn storage(host: &str, member: &MemberView, goal: (u64, u64)) -> Result<(), Stri
     }
 }
 
-fn differ(reason: &str) -> Failure {
-    let text = format!(
-        "{reason}\nevery member runs the new version and answers; compare their data (`etcdctl endpoint hashkv`) \
-         before you change anything else"
-    );
-    Failure::new(Fault::ForwardOnly, text)
+fn differ(cause: Cause) -> Failure {
+    let text = "every member runs the new version and answers; compare their data (`etcdctl endpoint hashkv`) \
+         before you change anything else";
+    followed_by(Failure::of(Fault::ForwardOnly, cause), text)
 }
 
 /// Checks that a downgrade to that minor is complete: every member runs it, and etcd has left its downgrade mode, some 5 s later (etcd v3.6.14
@@ -233,14 +232,13 @@ fn outcome(view: &ClusterView) -> Outcome {
 fn unfinished(lost: Failure, goal: Option<(u64, u64)>) -> Failure {
     let Some((major, minor)) = goal.filter(|_| lost.fault == Fault::Unreachable) else { return lost };
     let text = format!(
-        "{}\nso it is unknown whether the cluster version has risen to {major}.{minor}\n\
-         forward only: run the playbook again when that host is reachable; do not put an old binary back",
-        lost.msg
+        "so it is unknown whether the cluster version has risen to {major}.{minor}\n\
+         forward only: run the playbook again when that host is reachable; do not put an old binary back"
     );
-    Failure::new(Fault::ForwardOnly, text)
+    followed_by(Failure::of(Fault::ForwardOnly, *lost.cause), &text)
 }
 
-fn too_late(look: &Look, goal: Option<(u64, u64)>, reason: &str, (limit, fault): (Duration, Fault)) -> Failure {
+fn too_late(look: &Look, goal: Option<(u64, u64)>, reason: &str, limit: Duration, fault: Fault) -> Failure {
     let waited = limit.as_secs();
     let view = &look.view;
     let (sound, of) = (serving(view), view.hosts.len());
@@ -293,12 +291,12 @@ mod tests {
         let hosts = [("h1", Ok(member(1))), ("h2", Ok(member(2))), ("h3", Err("forwarding is forbidden".to_owned()))];
         let hosts = hosts.into_iter().map(|(host, told)| (host.to_owned(), told)).collect();
         let not_asked = not_asked.then(|| "h3".to_owned()).into_iter().collect();
-        Look { view: ClusterView { hosts, ..ClusterView::default() }, lost: None, not_asked }
+        Look { view: ClusterView { hosts, ..ClusterView::default() }, not_asked, ..Look::default() }
     }
 
     #[test]
     fn a_member_that_cannot_be_asked_and_a_host_without_one_are_not_called_down() {
-        let late = |look: &Look, fault| too_late(look, None, "reason", (SOUND, fault));
+        let late = |look: &Look, fault| too_late(look, None, "reason", SOUND, fault);
         let not_known = late(&look(3, true), Fault::Unreachable);
         assert_eq!(not_known.fault, Fault::Unreachable);
         let said = "the members on h3 could not be asked, which does not mean that they are down\nh3: forwarding is forbidden\n";

@@ -1,9 +1,11 @@
 //! A member as it is installed and runs on its host: its process, unit, options, data, certificates and programs.
 
 pub(crate) mod certificates;
+pub(crate) mod command;
 pub(crate) mod config_file;
 pub(crate) mod data;
 pub(crate) mod facts;
+pub(crate) mod failures;
 pub(crate) mod installed;
 pub(crate) mod issued;
 pub(crate) mod launch;

@@ -19,6 +19,7 @@ use super::cluster::broken::Mending;
 use super::cluster::survey::{joint_survey, survey};
 use super::host::certificates;
 use super::host::facts::Facts;
+use super::host::failures::followed_by;
 use super::host::installed::Installed;
 use super::host::next_start::{is_read, next_flags, next_start, see};
 use super::host::unit::unit_on;
@@ -90,7 +91,7 @@ async fn restart(call: &Call<'_>) -> Result<Outcome, Failure> {
     let unread = call.probe.unread_drop_ins(&facts.state).await?;
     let reload = facts.state.needs_daemon_reload() || !unread.is_empty();
     if reload {
-        judge_unread(&call.probe, &facts, (Rules::built_in(), &version), unread).await?;
+        judge_unread(&call.probe, &facts, Rules::built_in(), &version, unread).await?;
     } else {
         same_member(call, &facts, &version).await?;
     }
@@ -189,24 +190,23 @@ async fn reread(call: &Call<'_>, change: &Change, facts: &Facts, version: &Versi
     (call.say)(Kind::ActBegins { host: call.host.to_owned(), act })?;
     change.unit(&facts.unit, UnitAction::DaemonReload, false).await?;
     let facts = Facts::gather(call.fleet, &call.probe, &facts.unit).await?;
-    // The change has been made by now, so "refused before any change" would not be true.
-    let changed = |what: &str| {
-        let text = format!(
-            "{what}\nnothing was stopped, but systemd has read the change: revert it before this member restarts"
-        );
-        Failure::new(Fault::Failed, text)
-    };
-    preflight::by_order(call.host, &facts.unit, &facts.state).map_err(|failure| changed(&failure.msg))?;
-    same_member(call, &facts, version).await.map_err(|failure| changed(&failure.msg))?;
+    preflight::by_order(call.host, &facts.unit, &facts.state).map_err(after_reload)?;
+    same_member(call, &facts, version).await.map_err(after_reload)?;
     let after = settings(call, &facts).await?;
     let other: Vec<&str> = after.lines().filter(|line| !before.lines().any(|old| old == *line)).collect();
     if other.is_empty() && before.lines().count() == after.lines().count() {
         return Ok(facts);
     }
-    let (host, unit, other) = (call.host, &facts.unit, other.join("\n"));
-    Err(changed(&format!(
-        "{host}: {unit}: the user that etcd runs as and the files that it sees must not change\n{other}"
-    )))
+    let unit = &facts.unit;
+    let other = other.join("\n");
+    let what = format!("{unit}: the user that etcd runs as and the files that it sees must not change\n{other}");
+    Err(after_reload(Failure::on(Fault::Failed, call.host, what)))
+}
+
+/// Returns the failure of a check after systemd has read a change: "refused before any change" would not be true.
+fn after_reload(failure: Failure) -> Failure {
+    let state = "nothing was stopped, but systemd has read the change: revert it before this member restarts";
+    followed_by(Failure::of(Fault::Failed, *failure.cause), state)
 }
 
 async fn settings(call: &Call<'_>, facts: &Facts) -> Result<String, Failure> {

@@ -15,6 +15,7 @@ use crate::modules::{Failure, Fleet, refused};
 use crate::modules::etcd::client::Client;
 use crate::modules::etcd::host::facts::{Facts, is_misled, is_not_asked};
 pub(crate) use crate::modules::etcd::host::facts::{PATIENCE, PAUSE};
+use crate::modules::etcd::host::failures::{is_not_running, mark_not_running, without_host};
 
 /// How long looks are repeated while all members serve reads: no member is down then, so waiting costs nothing, while a halt because of a slow minute
 /// leaves a rolling play half done. This applies to a look that takes too long, to terms that differ while leaders change, and to a member that is
@@ -79,12 +80,14 @@ pub(crate) fn fault_of(view: &ClusterView) -> Fault {
 }
 
 /// A look at all members and, if a host was unreachable, its failure: then its member's state is unknown.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Look {
     pub(crate) view: ClusterView,
     pub(crate) lost: Option<Failure>,
     /// The hosts whose members could not be queried: that says nothing about these members.
     pub(crate) not_asked: BTreeSet<String>,
+    /// The hosts whose members gave no answer and may serve all the same, for that reason or any other.
+    pub(crate) unknown: BTreeSet<String>,
 }
 
 /// Whether the run was given permission to stop a member.
@@ -96,7 +99,41 @@ pub(crate) fn may_stop_from_now(fleet: &dyn Fleet) {
     fleet.kept().of::<MayHaveStopped>().0.store(true, Ordering::Relaxed);
 }
 
+/// What one member has answered, or why it has not.
+struct MemberAnswer {
+    host: String,
+    view: Result<MemberView, Failure>,
+}
+
 impl Look {
+    fn of(answers: Vec<MemberAnswer>, took: Duration) -> Self {
+        let mut look = Self::default();
+        look.view.took = took;
+        for MemberAnswer { host, view } in answers {
+            if let Err(failure) = &view {
+                look.note_failure(&host, failure);
+            }
+            let view = view.map_err(|failure| without_host(&host, &failure));
+            look.view.hosts.insert(host, view);
+        }
+        look
+    }
+
+    fn note_failure(&mut self, host: &str, failure: &Failure) {
+        if is_lost(failure) && self.lost.is_none() {
+            self.lost = Some(failure.clone());
+        }
+        if is_misled(failure) {
+            self.view.misled.insert(host.to_owned());
+        }
+        if is_not_asked(failure) {
+            self.not_asked.insert(host.to_owned());
+        }
+        if failure.fault != Fault::Refused || is_misled(failure) || is_not_asked(failure) {
+            self.unknown.insert(host.to_owned());
+        }
+    }
+
     /// Returns what a "no" after this look means for the operator; `fault` is what it means after a stop, when a quorum that is not known to hold
     /// counts as lost.
     pub(crate) fn fault(&self, fleet: &dyn Fleet, fault: Fault) -> Fault {
@@ -174,13 +211,8 @@ impl<T: Clone> Joint<T> {
 
 /// Gathers the facts of every host of the fleet, except the one whose facts are known.
 pub(crate) async fn survey(fleet: &dyn Fleet, unit: &str, known: Option<&Facts>) -> Survey {
-    let ask = |host: String| async move {
-        match known.filter(|facts| facts.host() == host) {
-            Some(facts) => (host, Ok(facts.clone())),
-            None => gathered(fleet, unit, host).await,
-        }
-    };
-    let facts = join_all(fleet.hosts().into_iter().map(ask)).await.into_iter().collect();
+    let each = fleet.hosts().into_iter().map(|host| known_or_gathered(fleet, unit, host, known));
+    let facts = join_all(each).await.into_iter().collect();
     Survey::around(facts, Vec::new())
 }
 
@@ -189,6 +221,19 @@ pub(crate) async fn joint_survey(fleet: &dyn Fleet, unit: &str) -> Survey {
     let all = fleet.kept().of::<Joint<BTreeMap<String, Result<Facts, Failure>>>>();
     let facts = all.of(unit, async { survey(fleet, unit, None).await.facts }).await;
     Survey { joint: Some((unit.to_owned(), fleet.kept().of())), ..Survey::around(facts, Vec::new()) }
+}
+
+/// Gathers the facts of one host, unless they are the known ones.
+async fn known_or_gathered(
+    fleet: &dyn Fleet,
+    unit: &str,
+    host: String,
+    known: Option<&Facts>,
+) -> (String, Result<Facts, Failure>) {
+    match known.filter(|facts| facts.host() == host) {
+        Some(facts) => (host, Ok(facts.clone())),
+        None => gathered(fleet, unit, host).await,
+    }
 }
 
 /// Gathers the facts of one host, by its name.
@@ -211,6 +256,12 @@ impl Survey {
         Self { stopped: stopped.into_iter().collect(), ..self }
     }
 
+    /// Returns the survey without this one of the other members.
+    pub(crate) fn without_stranger(mut self, name: &str) -> Self {
+        self.strangers.retain(|(other, _)| other != name);
+        self
+    }
+
     /// Returns the survey with looks that leave out alarms of the kind `NOSPACE`: for modules that free space.
     pub(crate) fn past_no_space(self) -> Self {
         Self { past_no_space: true, ..self }
@@ -218,8 +269,8 @@ impl Survey {
 
     /// Returns the survey with clients that report a lost connection at once.
     pub(crate) fn once(self) -> Self {
-        let once = |(host, facts): (String, Result<Facts, Failure>)| (host, facts.map(Facts::once));
-        Self { facts: self.facts.into_iter().map(once).collect(), ..self }
+        let facts = self.facts.into_iter().map(|(host, facts)| (host, facts.map(Facts::once))).collect();
+        Self { facts, ..self }
     }
 
     /// Queries every member now.
@@ -254,68 +305,54 @@ impl Survey {
     }
 
     async fn all_reached(&self) -> Look {
-        let begun = Instant::now();
-        let ask = |(host, facts): (&String, &Result<Facts, Failure>)| {
-            let (host, facts) = (host.clone(), facts.clone());
-            async move {
-                let told = match facts {
-                    Ok(facts) => facts.view().await,
-                    Err(failure) => Err(failure),
-                };
-                (host, told)
-            }
-        };
-        let stranger = |(name, client): &(String, Option<Client>)| {
-            let (name, client) = (name.clone(), client.clone());
-            async move {
-                let told = match client {
-                    Some(client) => client.view().await.map_err(|error| match error.refused() {
-                        true => refused(
-                            &name,
-                            format!("it is not running, or {} cannot connect to {}", client.host(), client.url()),
-                        ),
-                        false => refused(&name, error),
-                    }),
-                    None => Err(refused(
-                        &name,
-                        "it has no address for clients that another host could ask; add its host to the inventory",
-                    )),
-                };
-                let told = told.map_err(|failure| self.stopped.get(&name).cloned().unwrap_or(failure));
-                (name, told)
-            }
-        };
-        let (mut told, others) =
-            tokio::join!(join_all(self.facts.iter().map(ask)), join_all(self.strangers.iter().map(stranger)));
-        told.extend(others);
-        let took = begun.elapsed();
-        let lost = told.iter().find_map(|(_, told)| told.as_ref().err().filter(|failure| is_lost(failure))).cloned();
-        let misled = |(host, told): &(String, Result<MemberView, Failure>)| {
-            told.as_ref().err().is_some_and(is_misled).then(|| host.clone())
-        };
-        let misled = told.iter().filter_map(misled).collect();
-        let not_asked = |(_, told): &&(String, Result<MemberView, Failure>)| told.as_ref().is_err_and(is_not_asked);
-        let not_asked = told.iter().filter(not_asked).map(|(host, _)| host.clone()).collect();
-        let words = |(host, told): (String, Result<MemberView, Failure>)| {
-            let told = told.map_err(|failure| without_host(&host, &failure.msg));
-            (host, told)
-        };
-        let view = ClusterView { hosts: told.into_iter().map(words).collect(), misled, took };
-        Look { view, lost, not_asked }
+        let started = Instant::now();
+        let on_hosts = join_all(self.facts.iter().map(|(host, facts)| ask_on_host(host, facts)));
+        let strangers = join_all(self.strangers.iter().map(|(name, client)| self.ask_stranger(name, client.as_ref())));
+        let (mut answers, of_strangers) = tokio::join!(on_hosts, strangers);
+        // A firewall may be all that keeps a member from answering another host.
+        let silent =
+            of_strangers.iter().filter(|answer| answer.view.is_err() && !self.stopped.contains_key(&answer.host));
+        let silent: Vec<String> = silent.map(|answer| answer.host.clone()).collect();
+        answers.extend(of_strangers);
+        let mut look = Look::of(answers, started.elapsed());
+        look.unknown.extend(silent);
+        look
+    }
+
+    /// Queries a member through the host of another one.
+    async fn ask_stranger(&self, name: &str, client: Option<&Client>) -> MemberAnswer {
+        let view = view_from_afar(client).await;
+        let view = view.map_err(|why| self.stopped.get(name).cloned().unwrap_or_else(|| refused(name, why)));
+        MemberAnswer { host: name.to_owned(), view }
     }
 
     /// Looks until the host's member may stop, as long as the obstacle may pass; returns the look that allowed it.
     ///
     /// # Errors
     /// The remaining obstacle, as a refusal, since no host's turn has started; or the failure of an unreachable host.
-    pub(crate) async fn may_stop(&self, host: &str, accept_downtime: bool) -> Result<ClusterView, Failure> {
+    pub(crate) async fn may_stop(
+        &self,
+        fleet: &dyn Fleet,
+        host: &str,
+        accept_downtime: bool,
+    ) -> Result<ClusterView, Failure> {
         self.asked(host, accept_downtime, Duration::MAX).await.map_err(|against| {
             let Against { reason, look } = *against;
-            look.lost.unwrap_or_else(|| refused(host, reason.with_remedy()))
+            look.lost.unwrap_or_else(|| self.refusal(fleet, host, &reason))
         })
     }
 
-    /// Like `may_stop`, but in the host's own turn, after the guard's permission: a member that went down since must be reported.
+    /// Returns the refusal to stop the host's member, which is marked if the reason is a member without a process.
+    fn refusal(&self, fleet: &dyn Fleet, host: &str, reason: &NotNow) -> Failure {
+        let refusal = refused(host, reason.with_remedy());
+        let NotNow::Silent { host: silent, .. } = reason else { return refusal };
+        match self.facts.get(silent) {
+            Some(Err(failure)) if is_not_running(fleet, failure) => mark_not_running(fleet, refusal),
+            _ => refusal,
+        }
+    }
+
+    /// Looks until the member may stop, in the host's own turn and after the guard's permission: a member that went down since must be reported.
     ///
     /// # Errors
     /// The remaining obstacle, with the state of the cluster.
@@ -323,7 +360,7 @@ impl Survey {
         self.may_stop_within(host, accept_downtime, Duration::MAX).await
     }
 
-    /// Like `still_may_stop`, but gives up after `longest`.
+    /// Looks until the member may stop, in the host's own turn, but gives up after `longest`.
     ///
     /// # Errors
     /// As [`Survey::still_may_stop`].
@@ -346,7 +383,8 @@ impl Survey {
     }
 
     async fn asked(&self, host: &str, accept_downtime: bool, longest: Duration) -> Result<ClusterView, Box<Against>> {
-        let (begun, mut patience) = (Instant::now(), Patience::new());
+        let begun = Instant::now();
+        let mut patience = Patience::new();
         loop {
             let look = self.reached().await;
             let over = patience.is_over(&look.view, true) || begun.elapsed() > longest;
@@ -374,6 +412,19 @@ impl Survey {
         Ok(later?.into_iter().flatten().collect())
     }
 
+    /// Checks that the cluster can do without the host's member, which runs and does not serve.
+    pub(crate) async fn may_mend(&self, look: &Look, host: &str) -> Result<(), String> {
+        let members = match look.view.member_list() {
+            Some(members) => members.to_vec(),
+            // A member without a leader gives no complete view, but still has its list.
+            None => {
+                let lists = join_all(self.facts.values().flatten().map(|facts| facts.client.members())).await;
+                lists.into_iter().flatten().max_by_key(Vec::len).unwrap_or_default()
+            }
+        };
+        etcd::may_mend(&look.view, host, &members, &look.unknown)
+    }
+
     /// Gathers the missing facts again where the host itself was reachable: a process may just have been starting.
     pub(crate) async fn gather_missing(&mut self, fleet: &dyn Fleet, unit: &str) {
         let missing = self.facts.iter().filter(|(_, facts)| facts.is_err()).map(|(host, _)| host.clone());
@@ -386,6 +437,25 @@ impl Survey {
     pub(crate) fn unreachable(&self) -> Option<&Failure> {
         self.facts.values().filter_map(|facts| facts.as_ref().err()).find(|failure| is_lost(failure))
     }
+}
+
+/// Queries a member through its own host.
+async fn ask_on_host(host: &str, facts: &Result<Facts, Failure>) -> MemberAnswer {
+    let view = match facts {
+        Ok(facts) => facts.view().await,
+        Err(failure) => Err(failure.clone()),
+    };
+    MemberAnswer { host: host.to_owned(), view }
+}
+
+/// Returns the view that a client on another host gets, or why it gets none.
+async fn view_from_afar(client: Option<&Client>) -> Result<MemberView, String> {
+    let client =
+        client.ok_or("it has no address for clients that another host could ask; add its host to the inventory")?;
+    client.view().await.map_err(|error| match error.refused() {
+        true => format!("it is not running, or {} cannot connect to {}", client.host(), client.url()),
+        false => error.to_string(),
+    })
 }
 
 /// Whether the failure is the host's and not its member's: then the member's state is unknown.
@@ -406,13 +476,8 @@ async fn leaves(facts: &Facts, stops: Stops, gates: Option<&dyn Fleet>) -> Resul
             Ok(later) => Ok(later.map(|how| (host, how))),
             Err(how) => Err(NotNow::Leaves { host, how }),
         },
-        Err(error) => Err(NotNow::Silent { reason: without_host(&host, &error.to_string()), host }),
+        Err(error) => Err(NotNow::Silent { reason: without_host(&host, &error.into()), host }),
     }
-}
-
-/// Returns the reason alone: the view already names the host.
-fn without_host(host: &str, reason: &str) -> String {
-    reason.strip_prefix(&format!("{host}: ")).unwrap_or(reason).to_owned()
 }
 
 #[cfg(test)]
@@ -456,6 +521,18 @@ mod tests {
         assert_eq!([of(0, 2), of(1, 1), of(0, 1)], [Fault::Unreachable, Fault::Unreachable, Fault::QuorumLost]);
         assert_eq!([of(1, 0), of(2, 0)], [Fault::QuorumLost, Fault::MemberDown]);
         assert_eq!(before_a_stop(&view(3, 0), 0, Fault::Failed), Fault::Failed);
+    }
+
+    #[test]
+    fn a_member_is_only_known_to_be_down_if_its_host_could_ask_it() {
+        let not_asked = serde_json::Map::from_iter([(crate::modules::NOT_ASKED.to_owned(), true.into())]);
+        let failures = [
+            ("h1", refused("h1", "stopped")),
+            ("h2", refused("h2", "no tunnel").with(not_asked)),
+            ("h3", Failure::lost("no route")),
+        ];
+        let answers = failures.map(|(host, failure)| MemberAnswer { host: host.to_owned(), view: Err(failure) });
+        assert_eq!(Vec::from_iter(Look::of(answers.into(), Duration::ZERO).unknown), ["h2", "h3"]);
     }
 
     /// Under load a member may miss a read now and then: that does not shorten the minute, but a member that stays away does.

@@ -15,7 +15,8 @@ use crate::remote::{Probe, Process, RemotePath, Tls, Transaction, UnitState};
 
 use super::config_file;
 use super::data::Data;
-use super::launch::Launch;
+use super::failures::mark_not_running;
+use super::launch::{Launch, RunningUnit};
 use super::program::Running;
 use super::seen::Seen;
 use super::unit::{unit_name, unit_on, with_etcd};
@@ -28,9 +29,6 @@ pub(crate) use view::{PATIENCE, PAUSE, is_misled, is_not_asked};
 
 /// A certificate or key takes a few KiB, a chain of ten about 20 KiB.
 pub(crate) const PEM_CAP: usize = 256 * 1024;
-
-/// What is reported about a unit that is stopped.
-pub(crate) const NO_PROCESS: &str = "has no running process";
 
 /// The suffix of certificate files that were replaced.
 pub(crate) const REPLACED: &str = "quorate-before";
@@ -107,33 +105,36 @@ impl Facts {
             let what = format!("systemd has no unit {unit} (LoadState {})\n{advice}", state.load_state());
             return Err(not_asked(refused(&host, what)));
         }
-        let Some(main) = state.main_pid().zip(process) else {
+        let Some((main, process)) = state.main_pid().zip(process) else {
             let (active, sub) = (state.active_state(), state.sub_state());
-            let mut what = format!("{unit} {NO_PROCESS}: it is {active} ({sub})");
+            let mut what = format!("{unit} has no running process: it is {active} ({sub})");
             if probe.transaction_at_work(&unit).await? {
                 let transaction = Transaction::runs_as(&unit);
                 what.push_str(&format!(
                     "; a transaction, {transaction}, is still running on it: run again when it has finished"
                 ));
+                return Err(refused(&host, what));
             }
-            return Err(refused(&host, what));
+            return Err(mark_not_running(fleet, refused(&host, what)));
         };
-        Self::of_process(fleet, probe, (unit, state), main).await.map_err(not_asked)
+        Self::of_process(fleet, probe, unit, state, main, process).await.map_err(not_asked)
     }
 
     /// Gathers the facts about a running unit.
     async fn of_process(
         fleet: &dyn Fleet,
         probe: &Probe,
-        (unit, state): (String, UnitState),
-        main: (u32, Process),
+        unit: String,
+        state: UnitState,
+        main: u32,
+        process: Process,
     ) -> Result<Self, Failure> {
         let host = probe.name().to_owned();
-        let running = Running::find(fleet, probe, (&unit, &state), main).await?;
+        let running = Running::find(fleet, probe, &unit, &state, main, process).await?;
         let Running { pid, process, program, launch } = running;
         let flags = Flags::from_process(&process.cmdline, &process.environ);
         let seen = Seen::default();
-        let (flags, config) = config_file::read((probe, &seen), &process.cwd, flags, &[]).await?;
+        let (flags, config) = config_file::read(probe, &seen, &process.cwd, flags, &[]).await?;
         let data = Data::find(probe, &process.cwd, &flags).await?;
         if let Some(file) = flags.config_file()
             && !data.is_written_by(probe, pid).await?
@@ -290,6 +291,11 @@ impl Facts {
     /// Whether other hosts can query the member without TLS.
     pub(crate) fn in_the_clear(&self) -> bool {
         self.flags.http_urls_from_afar().iter().any(|url| url.starts_with("http://"))
+    }
+
+    /// The unit in which the member runs.
+    pub(crate) fn running_unit(&self) -> RunningUnit<'_> {
+        RunningUnit { name: &self.unit, state: &self.state, program: &self.program, seen: &self.seen }
     }
 
     /// The host's name.

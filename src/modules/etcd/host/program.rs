@@ -107,8 +107,10 @@ impl Running {
     pub(crate) async fn find(
         fleet: &dyn Fleet,
         probe: &Probe,
-        (unit, state): (&str, &UnitState),
-        (main, process): (u32, Process),
+        unit: &str,
+        state: &UnitState,
+        main: u32,
+        process: Process,
     ) -> Result<Self, Failure> {
         let host = probe.name();
         let by = state.exec_start().into_iter().next().map(|start| start.path).unwrap_or_default();
@@ -139,7 +141,7 @@ impl Running {
 async fn look(probe: &Probe, main: u32, group: &str, by: &str) -> Result<Found, Failure> {
     const ACT: &str = "look which process is etcd";
     let ran = probe.script(ACT, FIND, &[&main.to_string(), group, by], None).await?;
-    let failed = || Failure::new(Fault::Failed, format!("{}: {ACT}: {}", probe.name(), ran.words()));
+    let failed = || Failure::on(Fault::Failed, probe.name(), format!("{ACT}: {}", ran.words()));
     if ran.success() { found(&ran.stdout).ok_or_else(failed) } else { Err(failed()) }
 }
 

@@ -65,15 +65,11 @@ impl Deposit {
             None => PathBuf::new(),
         };
         let client = Client::new(&address, &environment, Patience::Long).map_err(wrong)?;
-        Self::new(client, (&cluster, call.run, &name), staged).map_err(wrong)
+        Self::new(client, &cluster, call.run, &name, staged).map_err(wrong)
     }
 
     /// Returns the deposit of a backup with the IDs of its cluster and run, and its own name.
-    pub(super) fn new(
-        client: Client,
-        (cluster, run, name): (&str, &str, &str),
-        staged: PathBuf,
-    ) -> Result<Self, String> {
+    pub(super) fn new(client: Client, cluster: &str, run: &str, name: &str, staged: PathBuf) -> Result<Self, String> {
         let (cluster, folder) = (client.at([cluster])?, client.at([cluster, run, name])?);
         Ok(Self { client, cluster, folder, staged })
     }
@@ -99,7 +95,7 @@ impl Deposit {
             // The store may be gone, and the error that is reported is the first one.
             let _ =
                 tokio::time::timeout(CLEANUP, async { self.remove(self.client.list(&self.folder).await?).await }).await;
-            return Err(Failure::new(Fault::Failed, format!("{}: the backup is not in the store: {what}", host)));
+            return Err(Failure::on(Fault::Failed, host, format!("the backup is not in the store: {what}")));
         }
         removed
     }
