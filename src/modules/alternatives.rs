@@ -55,7 +55,9 @@ impl Module for Alternatives {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
             let wrong = |what: String| Failure::new(Fault::Failed, format!("alternatives: {what}"));
-            let (name, path, family) = (call.text("name").unwrap_or_default(), call.text("path"), call.text("family"));
+            let name = call.text("name").unwrap_or_default();
+            let path = call.text("path");
+            let family = call.text("family");
             let state = call.text("state").unwrap_or_default();
             let wanted = subcommands(&call)?;
             let chosen = path.or(family).ok_or_else(|| wrong("one of `path` and `family` is required".to_owned()))?;
@@ -184,7 +186,8 @@ struct Alternative {
 impl Group {
     /// Reads the output. On Red Hat it does not show the links of subcommands, which then are as in `wanted`.
     fn read(name: &str, text: &str, wanted: &[Subcommand]) -> Self {
-        let (mut group, mut links) = (Self::default(), Vec::new());
+        let mut group = Self::default();
+        let mut links = Vec::new();
         for line in text.lines() {
             let (own, indented) = (line.trim(), line.starts_with(' '));
             let follower = own.strip_prefix("slave ").or_else(|| own.strip_prefix("follower "));
@@ -216,7 +219,9 @@ impl Group {
     }
 
     fn add(&mut self, path: &str, family: &str, priority: &str) {
-        let (path, family, priority) = (path.to_owned(), family.to_owned(), priority.parse().unwrap_or_default());
+        let path = path.to_owned();
+        let family = family.to_owned();
+        let priority = priority.parse().unwrap_or_default();
         self.all.push(Alternative { path, family, priority, subcommands: Vec::new() });
     }
 }

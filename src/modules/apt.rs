@@ -183,7 +183,8 @@ fn expanded(host: &Packages, names: &[&str]) -> Result<Vec<String>, Failure> {
 }
 
 async fn install(call: &Call<'_>, host: &Packages, names: &[&str], state: &str) -> Result<Outcome, Failure> {
-    let (mut orders, mut automatic) = (Vec::new(), Vec::new());
+    let mut orders = Vec::new();
+    let mut automatic = Vec::new();
     let goal = Goal { latest: state == "latest", only_upgrade: call.flag("only_upgrade") };
     let build = state == "build-dep";
     for name in expanded(host, names)? {

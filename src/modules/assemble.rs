@@ -67,7 +67,8 @@ impl Module for Assemble {
                 if call.flag("remote_src") { remote(&call, is_wanted).await? } else { here(&call, is_wanted).await? };
             let delimiter = call.text("delimiter").filter(|text| !text.is_empty()).map(unescaped);
             let bytes = together(&parts, delimiter.as_deref());
-            let (dest, wanted) = (needed_path(&call, "dest")?, Wanted::of(&call)?);
+            let dest = needed_path(&call, "dest")?;
+            let wanted = Wanted::of(&call)?;
             let shown_source = call.text("src").map(ToOwned::to_owned);
             let mut diff = Vec::new();
             let order = Delivery { dest, content: Content::Bytes(bytes), wanted: &wanted, replace: true, shown_source };
@@ -121,7 +122,8 @@ async fn remote(call: &Call<'_>, is_wanted: impl Fn(&str) -> Result<bool, Failur
         let why = if ran.cut { format!("the files have more than {CAP} bytes") } else { ran.words() };
         return Err(failed(call, &folder, &why));
     }
-    let (mut rest, mut parts) = (ran.stdout.as_slice(), Vec::new());
+    let mut rest = ran.stdout.as_slice();
+    let mut parts = Vec::new();
     while !rest.is_empty() {
         let part = next_part(rest);
         let (part, after) = part.ok_or_else(|| failed(call, &folder, "a file changed while it was read"))?;
@@ -134,7 +136,9 @@ async fn remote(call: &Call<'_>, is_wanted: impl Fn(&str) -> Result<bool, Failur
 /// Splits a name, a size and that many bytes from the front.
 fn next_part(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let mut fields = bytes.splitn(3, |byte| *byte == 0);
-    let (_, size, rest) = (fields.next()?, fields.next()?, fields.next()?);
+    let _ = fields.next()?;
+    let size = fields.next()?;
+    let rest = fields.next()?;
     rest.split_at_checked(std::str::from_utf8(size).ok()?.trim().parse().ok()?)
 }
 
@@ -178,7 +182,8 @@ fn together(parts: &[Vec<u8>], delimiter: Option<&[u8]>) -> Vec<u8> {
 
 /// Replaces the escapes of a string in Python's source; an unknown one stays as it is.
 fn unescaped(text: &str) -> Vec<u8> {
-    let (mut bytes, mut rest) = (Vec::new(), text.as_bytes());
+    let mut bytes = Vec::new();
+    let mut rest = text.as_bytes();
     while let Some((first, after)) = rest.split_first() {
         let escape = after.first().filter(|_| *first == b'\\');
         let digits = |from: usize, most: usize, radix: u32| {

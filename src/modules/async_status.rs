@@ -62,7 +62,8 @@ impl Module for AsyncStatus {
             result.insert("finished".to_owned(), json!(ended.is_some()));
             let ended = ended.unwrap_or_default();
             let is = |key: &str| ended.get(key).and_then(Value::as_bool).unwrap_or(false);
-            let (changed, failed) = (is("changed"), is("failed"));
+            let changed = is("changed");
+            let failed = is("failed");
             let msg = ended.get("msg").and_then(Value::as_str).unwrap_or_default().to_owned();
             result
                 .extend(ended.into_iter().filter(|(key, _)| !["changed", "failed", "skipped"].contains(&key.as_str())));

@@ -140,7 +140,8 @@ fn rights_of(rights: &str, who: &str, bits: u32, sort: Sort) -> Option<(u32, u32
         "o" => Some(bits & 7),
         _ => None,
     };
-    let (mut value, mut mask) = (0, 0);
+    let mut value = 0;
+    let mut mask = 0;
     for (letter, shift, special) in [('u', 6, 0o4000), ('g', 3, 0o2000), ('o', 0, 0)] {
         if !who.contains(letter) && !who.contains('a') {
             continue;

@@ -141,7 +141,8 @@ struct There {
 }
 
 async fn look(call: &Call<'_>) -> Result<There, Failure> {
-    let (user, path) = (call.text("user").unwrap_or_default(), call.text("path").unwrap_or_default());
+    let user = call.text("user").unwrap_or_default();
+    let path = call.text("path").unwrap_or_default();
     check_name(user)?;
     let options = crate::remote::RunOptions { cap: Some(CAP), ..crate::remote::RunOptions::default() };
     let args = [user, path, if call.flag("follow") { "yes" } else { "" }];
@@ -175,7 +176,8 @@ async fn write(call: &Call<'_>, change: &Change, there: &There, text: &str) -> R
     if !ran.success() {
         return Err(failed(call, format!("prepare {folder}: {}", ran.words())));
     }
-    let (uid, gid) = (account.uid.to_string(), account.gid.to_string());
+    let uid = account.uid.to_string();
+    let gid = account.gid.to_string();
     let attributes = Attributes { mode: Some(0o600), owner: Some(uid), group: Some(gid) };
     Ok(change.write(&there.path, text.as_bytes(), &attributes).await?)
 }

@@ -336,4 +336,14 @@ mod tests {
         assert_eq!(of(lost.into()), (Fault::Unreachable, true));
         assert_eq!(of(wrong.into()), (Fault::Unreachable, false));
     }
+
+    #[test]
+    fn a_refused_login_is_not_a_lost_connection() {
+        let (host, detail) = (|| "h1".to_owned(), || "why".to_owned());
+        let silent = Failure::from(&ConnectError::Unreachable { host: host(), via: None, detail: detail() });
+        assert_eq!((silent.fault, silent.lost), (Fault::Unreachable, true));
+        let refused =
+            Failure::from(&ConnectError::LoginRefused { host: host(), user: "ops".to_owned(), detail: detail() });
+        assert_eq!((refused.fault, refused.lost), (Fault::Unreachable, false));
+    }
 }

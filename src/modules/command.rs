@@ -145,9 +145,11 @@ pub(super) async fn perform(call: Call<'_>, shown: Value, what: What) -> Result<
         }
         return call.unforeseen(reason, result);
     };
-    let (stdin, chdir) = (stdin(&call), path(&call, "chdir")?);
+    let stdin = stdin(&call);
+    let chdir = path(&call, "chdir")?;
     let options = RunOptions { stdin, chdir, deadline: Some(LONGEST), alone: true, ..RunOptions::default() };
-    let (began, clock) = (jiff::Zoned::now(), std::time::Instant::now());
+    let began = jiff::Zoned::now();
+    let clock = std::time::Instant::now();
     let ran = match &what {
         What::Program(argv) => change.run(argv, options).await?,
         What::Shell(line, executable) => change.shell(line, executable.as_deref(), options).await?,
@@ -164,7 +166,8 @@ pub(super) async fn perform(call: Call<'_>, shown: Value, what: What) -> Result<
     }
     let time = |time: jiff::Zoned| Value::from(time.strftime("%Y-%m-%d %H:%M:%S%.6f").to_string());
     let took = clock.elapsed();
-    let (minutes, seconds) = (took.as_secs() / 60, took.as_secs() % 60);
+    let minutes = took.as_secs() / 60;
+    let seconds = took.as_secs() % 60;
     let delta = format!("{}:{:02}:{seconds:02}.{:06}", minutes / 60, minutes % 60, took.subsec_micros());
     result.insert("start".to_owned(), time(began));
     result.insert("end".to_owned(), time(jiff::Zoned::now()));

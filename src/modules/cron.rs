@@ -164,11 +164,13 @@ fn check(call: &Call<'_>) -> Result<(), Failure> {
 
 /// Brings the job or variable into the requested state; returns whether anything is different now.
 fn apply(call: &Call<'_>, lines: &mut Lines) -> Result<bool, Failure> {
-    let (name, job) = (call.text("name").unwrap_or_default(), call.text("job").unwrap_or_default());
+    let name = call.text("name").unwrap_or_default();
+    let job = call.text("job").unwrap_or_default();
     let present = call.text("state") != Some("absent");
     Ok(match (call.flag("env"), present) {
         (true, true) => {
-            let (after, before) = (call.text("insertafter"), call.text("insertbefore"));
+            let after = call.text("insertafter");
+            let before = call.text("insertbefore");
             lines.set_variable(name, &format!("{name}=\"{job}\""), after, before).map_err(|why| wrong(&why))?
         }
         (true, false) => lines.remove_variable(name),

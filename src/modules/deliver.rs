@@ -91,14 +91,17 @@ impl LocalFile {
     pub(super) async fn look(path: &Path) -> Result<Self, Failure> {
         use std::os::unix::fs::PermissionsExt as _;
         let wrong = |error: std::io::Error| Failure::new(Fault::Failed, format!("{}: {error}", path.display()));
-        let (owned, shown) = (path.to_path_buf(), path.display().to_string());
+        let owned = path.to_path_buf();
+        let shown = path.display().to_string();
         let looked = tokio::task::spawn_blocking(move || -> std::io::Result<Self> {
             let mut file = std::fs::File::open(&owned)?;
             let about = file.metadata()?;
             if !about.is_file() {
                 return Err(std::io::Error::other("not a regular file"));
             }
-            let (mut sha1, mut sha256, mut size) = (Sha1::new(), sha2::Sha256::new(), 0);
+            let mut sha1 = Sha1::new();
+            let mut sha256 = sha2::Sha256::new();
+            let mut size = 0;
             let mut chunk = vec![0; 64 * 1024];
             loop {
                 let read = std::io::Read::read(&mut file, &mut chunk)?;

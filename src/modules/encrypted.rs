@@ -16,7 +16,8 @@ const MARK: u64 = 15;
 
 /// Returns the decrypted contents of a local file, which are never shown in a diff; `None` if the file is not encrypted.
 pub(super) async fn content(path: &Path, vault: &Vault) -> Result<Option<Content>, Failure> {
-    let (owned, vault) = (path.to_path_buf(), vault.clone());
+    let owned = path.to_path_buf();
+    let vault = vault.clone();
     // Making the keys takes milliseconds of processor time.
     let decrypted = tokio::task::spawn_blocking(move || decrypted(&owned, &vault)).await;
     let failed = |fault, why: String| Failure::new(fault, format!("{}: {why}", path.display()));

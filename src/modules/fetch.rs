@@ -131,7 +131,8 @@ async fn local_sum(path: &Path) -> Result<Option<String>, Failure> {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(error),
         };
-        let (mut sum, mut chunk) = (Sha1::new(), vec![0; 64 * 1024]);
+        let mut sum = Sha1::new();
+        let mut chunk = vec![0; 64 * 1024];
         loop {
             let read = std::io::Read::read(&mut file, &mut chunk)?;
             let Some(bytes) = chunk.get(..read).filter(|bytes| !bytes.is_empty()) else { break };

@@ -221,7 +221,8 @@ impl Act<'_, '_> {
         self.follow().await?;
         let sort = if self.kind() == "directory" { Sort::Folder } else { Sort::File };
         let preserve = |name| self.call.text(name) == Some("preserve");
-        let (access, modification) = (preserve("access_time"), preserve("modification_time"));
+        let access = preserve("access_time");
+        let modification = preserve("modification_time");
         let new = self.there.is_none();
         let touched = new || !(access && modification);
         if new {

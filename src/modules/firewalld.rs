@@ -109,7 +109,8 @@ impl Module for Firewalld {
                 return Err(wrong(&ran.words()));
             };
             let offline = runs == "offline";
-            let (permanent, mut immediate) = (call.flag("permanent"), call.flag("immediate"));
+            let permanent = call.flag("permanent");
+            let mut immediate = call.flag("immediate");
             if call.flag("offline") {
                 if !permanent {
                     return Err(wrong("offline cannot be enabled unless permanent changes are allowed"));

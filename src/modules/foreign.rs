@@ -97,7 +97,8 @@ fn outcome(call: &Call<'_>, answer: Result<Answer, Trouble>) -> Result<Outcome, 
     let flag = |result: &mut Map<String, Value>, key: &str| {
         result.shift_remove(key).as_ref().and_then(super::arguments::boolean).unwrap_or(false)
     };
-    let (failed, skipped) = (flag(&mut result, "failed"), flag(&mut result, "skipped"));
+    let failed = flag(&mut result, "failed");
+    let skipped = flag(&mut result, "skipped");
     if failed {
         let msg = result.shift_remove("msg").map_or_else(|| "the module failed".to_owned(), text);
         return Err(Failure::new(Fault::Failed, msg).with(result));

@@ -315,7 +315,8 @@ async fn local_to_host(call: &Call<'_>, url: &str) -> Result<Got, Failure> {
     let Some(stat) = call.probe.stat(&path, true).await?.filter(|stat| stat.kind == "file") else {
         return Err(failed(call, &path, "there is no such file on the host"));
     };
-    let (msg, name) = (format!("OK ({} bytes)", stat.size), path.name().to_owned());
+    let msg = format!("OK ({} bytes)", stat.size);
+    let name = path.name().to_owned();
     Ok(Got { content: Content::Remote(path, Box::new(stat)), local: None, name, status: Value::Null, msg })
 }
 

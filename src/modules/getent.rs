@@ -66,7 +66,8 @@ impl Module for Getent {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
             let failed = |what: &str| Failure::on(Fault::Failed, call.host, format!("getent: {what}"));
-            let (database, key) = (call.text("database").unwrap_or_default(), call.text("key"));
+            let database = call.text("database").unwrap_or_default();
+            let key = call.text("key");
             let split = call.text("split").or(WITH_COLONS.contains(&database).then_some(":"));
             if split == Some("") {
                 return Err(failed("`split` is empty"));

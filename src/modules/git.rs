@@ -110,7 +110,8 @@ impl Module for Git {
             }
             let commit =
                 |name: &str| result.get(name).and_then(Value::as_str).map_or(String::new(), |id| format!("{id}\n"));
-            let (before, after) = (commit("before"), commit("after"));
+            let before = commit("before");
+            let after = commit("after");
             let path = call.text("dest").unwrap_or(repo).to_owned();
             let diff = (call.diff && before != after).then_some(Diff { path, before, after });
             Ok(Outcome { changed, result, diff: diff.into_iter().collect(), ..Outcome::default() })

@@ -74,7 +74,8 @@ impl Module for Iptables {
                 Some("ipv6") => &["ip6tables"],
                 _ => &["iptables"],
             };
-            let (mut changed, mut shown) = (false, None);
+            let mut changed = false;
+            let mut shown = None;
             for tool in tools {
                 let rule = rule::words(&call, *tool == "ip6tables").map_err(wrong)?;
                 changed |= Tool { call: &call, name: tool, rule: &rule }.settle().await?;

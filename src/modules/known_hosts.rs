@@ -127,7 +127,8 @@ impl<'l> Entry<'l> {
 
 /// Returns the file with these keys. Each replaces the host's key of the same type, and goes to the end.
 fn with(text: &str, host: &str, keys: &[Entry<'_>], hashed: Option<&str>) -> String {
-    let (mut all, mut new) = (lines(text), Vec::new());
+    let mut all = lines(text);
+    let mut new = Vec::new();
     for key in keys {
         let line = hashed.map(|hashed| key.line.replacen(key.hosts, hashed, 1));
         let key = line.as_deref().and_then(Entry::read).unwrap_or(*key);

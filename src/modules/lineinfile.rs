@@ -197,7 +197,8 @@ impl DesiredLine<'_> {
         if let Some(old) = found.and_then(|number| all.get_mut(number)) {
             return Ok(replaced(old, &self.new_line(old)?));
         }
-        let (mut same, mut place) = (None, None);
+        let mut same = None;
+        let mut place = None;
         for (number, line) in all.iter().enumerate() {
             if bare(line) == self.line {
                 same = Some(number);
@@ -253,7 +254,8 @@ async fn without(call: &Call<'_>, file: TextFile, sought: &Sought, line: &str) -
         outcome.result.insert("msg".to_owned(), Value::from("file not present"));
         return Ok(outcome);
     }
-    let (mut left, mut found) = (String::new(), 0);
+    let mut left = String::new();
+    let mut found = 0;
     for one in lines(&file.text) {
         let goes = if matches!(sought, Sought::Nothing) { bare(&one) == line } else { sought.is_in(&one)? };
         if goes {

@@ -53,7 +53,8 @@ async fn broken(call: &Call<'_>, lock: &Lock, run: &str, reason: &str, held: Opt
     if held.is_some_and(|held| held.holder.run != run) {
         return Ok(false);
     }
-    let (host, act) = (call.host.to_owned(), format!("break the lock {} of run {run}: {reason}", lock.path()));
+    let host = call.host.to_owned();
+    let act = format!("break the lock {} of run {run}: {reason}", lock.path());
     let Some(change) = &call.change else {
         (call.say)(Kind::ActPlanned { host, act })?;
         return Ok(true);

@@ -119,7 +119,9 @@ impl<'c> Order<'c> {
     fn of(call: &'c Call<'_>) -> Result<Self, Failure> {
         let wrong = |what: String| Failure::new(Fault::Failed, format!("mount: {what}"));
         let state = call.text("state").unwrap_or_default();
-        let (name, src, fstype) = (call.text("path").unwrap_or_default(), call.text("src"), call.text("fstype"));
+        let name = call.text("path").unwrap_or_default();
+        let src = call.text("src");
+        let fstype = call.text("fstype");
         if matches!(state, "mounted" | "present" | "ephemeral") && (src.is_none() || fstype.is_none()) {
             return Err(wrong(format!("state is {state} but all of the following are missing: src, fstype")));
         }
@@ -218,7 +220,8 @@ impl<'c> Order<'c> {
 
     /// Mounts the file system, and puts it into fstab unless the mount is ephemeral. If that fails, fstab and the folders are as before.
     async fn mount(&self, call: &Call<'_>) -> Result<Outcome, Failure> {
-        let (ephemeral, src) = (self.state == "ephemeral", self.src.unwrap_or_default());
+        let ephemeral = self.state == "ephemeral";
+        let src = self.src.unwrap_or_default();
         let now = self.look(call).await?;
         let is_same = now.mounted.is(&now.path, src);
         if ephemeral && now.is_mount_point() && !is_same {
@@ -328,7 +331,8 @@ impl<'c> Order<'c> {
         else {
             return Err(Failure::on(Fault::Failed, call.host, format!("read the mounts: {}", ran.words())));
         };
-        let (exists, is_root) = (exists == "yes", is_root == "yes");
+        let exists = exists == "yes";
+        let is_root = is_root == "yes";
         Ok(Now { exists, is_root, path: path.to_owned(), mounted: Mounted::read(mounts) })
     }
 }

@@ -157,7 +157,8 @@ fn deb(line: &str, native: &str, origins: &HashMap<&str, &str>) -> Option<Packag
 fn origins<'t>(sources: &[&'t str], versions: &[&'t str]) -> HashMap<&'t str, &'t str> {
     // ` 500 http://… Packages` and `     release o=Debian,…`; versions name the same source.
     let source = |line: &'t str| line.trim().split_once(' ').map(|(_, source)| source);
-    let (mut known, mut last) = (HashMap::new(), None);
+    let mut known = HashMap::new();
+    let mut last = None;
     for line in sources {
         if let Some(release) = line.trim().strip_prefix("release ") {
             let origin = release.split(',').find_map(|field| field.strip_prefix("o="));
@@ -166,7 +167,9 @@ fn origins<'t>(sources: &[&'t str], versions: &[&'t str]) -> HashMap<&'t str, &'
             last = source(line);
         }
     }
-    let (mut found, mut name, mut is_next) = (HashMap::new(), "", false);
+    let mut found = HashMap::new();
+    let mut name = "";
+    let mut is_next = false;
     for line in versions {
         if !line.starts_with(' ') {
             name = line.trim_end_matches(':');
@@ -220,7 +223,8 @@ fn pacman(lines: &[&str]) -> Vec<Package> {
 
 /// Reads the lines `P:name` and `V:version-release` of apk's database.
 fn apk(lines: &[&str]) -> Vec<Package> {
-    let (mut found, mut name) = (Vec::new(), "");
+    let mut found = Vec::new();
+    let mut name = "";
     for line in lines {
         if let Some(own) = line.strip_prefix("P:") {
             name = own;

@@ -127,7 +127,8 @@ impl Module for Pause {
             if let Some(prompt) = call.text("prompt") {
                 (call.say)(Kind::Warning { text: prompt.to_owned() })?;
             }
-            let (began, start) = (Instant::now(), Zoned::now());
+            let began = Instant::now();
+            let start = Zoned::now();
             let typed = match seconds {
                 None => entered(&call).await?,
                 Some(seconds) => {
@@ -136,7 +137,8 @@ impl Module for Pause {
                     String::new()
                 }
             };
-            let (took, stop) = (began.elapsed(), Zoned::now());
+            let took = began.elapsed();
+            let stop = Zoned::now();
             let (amount, unit) = if number("seconds").is_some() {
                 (took.as_secs_f64(), "seconds")
             } else {

@@ -62,19 +62,22 @@ fn seconds(call: &Call<'_>, name: &str) -> Option<Duration> {
 }
 
 async fn reboot(call: &Call<'_>) -> Result<Outcome, Failure> {
-    let (started, before) = (Instant::now(), call.probe.boot_id().await?);
+    let started = Instant::now();
+    let before = call.probe.boot_id().await?;
     call.fleet.may_stop(&Stops::Host).await?;
     let Some(change) = &call.change else { return Ok(outcome(None)) };
     // If this machine reboots itself, quorate can't wait for the end.
     let is_own = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").is_ok_and(|own| own.trim() == before);
     let delay = seconds(call, "pre_reboot_delay").unwrap_or_default().as_secs() / 60;
     let delay = if is_own { delay.max(1) } else { delay };
-    let (host, act) = (call.host.to_owned(), "reboot".to_owned());
+    let host = call.host.to_owned();
+    let act = "reboot".to_owned();
     (call.say)(Kind::ActBegins { host, act })?;
     let ordered = match call.text("reboot_command") {
         Some(line) => change.shell(line, None, RunOptions::default()).await,
         None => {
-            let (minutes, folders) = (delay.to_string(), folders(call));
+            let minutes = delay.to_string();
+            let folders = folders(call);
             let mut args = vec![minutes.as_str(), call.text("msg").unwrap_or_default()];
             args.extend(folders.iter().map(String::as_str));
             change.script("order the reboot", SHUT_DOWN, &args, None).await

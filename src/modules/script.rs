@@ -45,7 +45,8 @@ struct Script;
 impl Module for Script {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let (creates, removes) = (remote_path(&call, "creates")?, remote_path(&call, "removes")?);
+            let creates = remote_path(&call, "creates")?;
+            let removes = remote_path(&call, "removes")?;
             if let Some(path) = &creates
                 && call.probe.is_there(path).await?
             {

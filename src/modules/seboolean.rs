@@ -70,7 +70,8 @@ impl Module for SeBoolean {
             if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_') {
                 return Err(wrong(&format!("`{name}` is not the name of a boolean")));
             }
-            let (state, persistent) = (call.flag("state"), call.flag("persistent"));
+            let state = call.flag("state");
+            let persistent = call.flag("persistent");
             let wanted = if state { "on" } else { "off" };
             let args = [name, if persistent { "yes" } else { "" }];
             let ran = call.probe.script(&format!("read {name}"), LOOK, &args, None).await?;
@@ -80,7 +81,9 @@ impl Module for SeBoolean {
             let text = String::from_utf8_lossy(&ran.stdout).into_owned();
             let mut lines = text.lines();
             let mut next = || lines.next().unwrap_or_default();
-            let (selinux, now, kept) = (next(), next(), next());
+            let selinux = next();
+            let now = next();
+            let kept = next();
             if selinux != "on" && !call.flag("ignore_selinux_state") {
                 return Err(wrong("SELinux is disabled on this host."));
             }

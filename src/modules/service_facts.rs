@@ -96,8 +96,10 @@ static SYSV: LazyLock<Regex> =
 
 /// Returns the services by name.
 fn services(text: &str) -> Map<String, Value> {
-    let (mut found, mut runlevels) = (Map::new(), Map::new());
-    let (mut part, mut missing) = ("", VecDeque::new());
+    let mut found = Map::new();
+    let mut runlevels = Map::new();
+    let mut part = "";
+    let mut missing = VecDeque::new();
     for line in text.lines() {
         if let Some(name) = line.strip_prefix('@') {
             part = name;

@@ -84,7 +84,8 @@ impl Module for StatModule {
             let program = format!("{algorithm}sum");
             let given = |name: &str, value: &'static str| if call.flag(name) { value } else { "" };
             let sum = if call.flag("get_checksum") { program.as_str() } else { "" };
-            let (follow, mime) = (given("follow", "-L"), given("get_mime", "yes"));
+            let follow = given("follow", "-L");
+            let mime = given("get_mime", "yes");
             let args = [path.as_str(), follow, sum, mime, given("get_attributes", "yes")];
             let ran = call.probe.script(&format!("stat {path}"), STAT, &args, None).await?;
             if !ran.success() {
@@ -161,7 +162,8 @@ impl Printed {
             put(name, Value::from(self.number(at)?));
         }
         put("block_size", Value::from(self.number(11)?));
-        let (major, minor) = (self.numbers.get(12)?, self.numbers.get(13)?);
+        let major = self.numbers.get(12)?;
+        let minor = self.numbers.get(13)?;
         let device = (u64::from_str_radix(major, 16).ok()? << 8) | u64::from_str_radix(minor, 16).ok()?;
         put("device_type", Value::from(device));
         for (at, name) in [(4, "atime"), (5, "mtime"), (6, "ctime")] {

@@ -186,7 +186,8 @@ fn units(names: &[&str]) -> Plainly {
 /// Returns the words without the options before the first non-option, and without those of `systemctl`, which may be
 /// anywhere.
 fn without_options<'w>(words: &[&'w str], with_value: &[&str]) -> Vec<&'w str> {
-    let (mut left, mut words) = (Vec::new(), words.iter());
+    let mut left = Vec::new();
+    let mut words = words.iter();
     while let Some(word) = words.next() {
         if with_value == OF_SUDO && !word.starts_with('-') {
             // From here on, options belong to the command.

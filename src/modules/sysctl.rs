@@ -115,7 +115,8 @@ impl There {
 
     /// The file with this value, or without the parameter. As in Ansible, each parameter stays only once, and without spaces.
     fn with(&self, name: &str, value: Option<&str>) -> String {
-        let (mut text, mut seen) = (String::new(), Vec::new());
+        let mut text = String::new();
+        let mut seen = Vec::new();
         let mut add = |line: &str| text.extend([line.trim(), "\n"]);
         for line in self.lines() {
             match setting(line) {

@@ -101,7 +101,8 @@ async fn one(call: &Call<'_>, name: &str, desired: &DesiredUnit<'_>, idle: bool)
     }
     let steps = steps(&unit, desired, call.attempt > 1);
     if let Some(step) = steps.iter().find(|step| is_job(**step)) {
-        let (id, program) = (unit.get("Id"), unit.binary());
+        let id = unit.get("Id");
+        let program = unit.binary();
         let id = if id.is_empty() { name } else { id };
         let stops = match step {
             UnitAction::Stop | UnitAction::Restart => Stops::Unit(id, program.as_ref().map(RemotePath::name)),

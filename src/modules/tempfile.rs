@@ -53,7 +53,8 @@ impl Module for TempFile {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
             let wrong = |what: &str| Failure::on(Fault::Failed, call.host, format!("tempfile: {what}"));
-            let (prefix, suffix) = (call.text("prefix").unwrap_or_default(), call.text("suffix").unwrap_or_default());
+            let prefix = call.text("prefix").unwrap_or_default();
+            let suffix = call.text("suffix").unwrap_or_default();
             for (name, text) in [("prefix", prefix), ("suffix", suffix)] {
                 if text.contains(['/', '\n']) {
                     return Err(wrong(&format!("{name} must be a valid file name component, got '{text}'")));

@@ -193,7 +193,8 @@ fn fill(call: &Call<'_>, source: &Arc<Source>, dest: &str) -> Result<String, Fai
 
 /// Returns the task's layout settings as the header line of a template file; empty if they are the defaults.
 fn header(call: &Call<'_>) -> String {
-    let (trim, strip) = (call.flag("trim_blocks"), call.flag("lstrip_blocks"));
+    let trim = call.flag("trim_blocks");
+    let strip = call.flag("lstrip_blocks");
     let own = |(name, usual): &(&str, &str)| {
         call.text(name).filter(|own| own != usual).map(|own| format!(", {name}: '{own}'"))
     };

@@ -119,7 +119,8 @@ struct Timezone;
 impl Module for Timezone {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let (zone, clock) = (call.text("name"), call.text("hwclock"));
+            let zone = call.text("name");
+            let clock = call.text("hwclock");
             if zone.or(clock).is_none() {
                 return Err(wrong("one of the following is required: hwclock, name"));
             }
@@ -152,7 +153,8 @@ impl Module for Timezone {
                 clock: clock.unwrap_or_default().to_owned(),
                 ..Clock::default()
             };
-            let (before, after) = (before.lines(zone, clock), wanted.lines(zone, clock));
+            let before = before.lines(zone, clock);
+            let after = wanted.lines(zone, clock);
             let diff = Diff { path: "timezone".to_owned(), before, after };
             Ok(Outcome { changed: true, diff: Vec::from_iter(call.diff.then_some(diff)), ..Outcome::default() })
         })
@@ -186,7 +188,8 @@ impl Clock {
     /// The settings that the task names, a line each.
     fn lines(&self, zone: Option<&str>, clock: Option<&str>) -> String {
         let line = |name: &str, value: &str| format!("{name}: {value}\n");
-        let (clock, zone) = (clock.map(|_| line("hwclock", &self.clock)), zone.map(|_| line("name", &self.zone)));
+        let clock = clock.map(|_| line("hwclock", &self.clock));
+        let zone = zone.map(|_| line("name", &self.zone));
         [clock, zone].into_iter().flatten().collect()
     }
 }

@@ -197,7 +197,8 @@ async fn told(
     good: &[i64],
     began: Instant,
 ) -> Result<Outcome, Failure> {
-    let (mut kind, mut result) = (String::new(), Map::new());
+    let mut kind = String::new();
+    let mut result = Map::new();
     let fine = good.contains(&i64::from(answer.response.status));
     let summary = answer.summary();
     let mut changed = false;
@@ -208,7 +209,9 @@ async fn told(
     result.insert("cookies_string".to_owned(), Value::from(pairs.collect::<Vec<_>>().join("; ")));
     let pairs = answer.cookies.into_iter().map(|(name, value)| (name, Value::from(value)));
     result.insert("cookies".to_owned(), Value::Object(pairs.collect()));
-    let (target, redirected, answer) = (answer.target, answer.redirected, answer.response);
+    let target = answer.target;
+    let redirected = answer.redirected;
+    let answer = answer.response;
     let url = &target.shown;
     for (name, mut value) in answer.headers {
         if name == "location" {

@@ -17,7 +17,9 @@ use super::variable_files::files_of_play;
 
 /// Finds the hosts of each play.
 pub(crate) fn plan(run: &Run) -> Result<(Vec<Planned>, Vec<String>), Vec<Problem>> {
-    let (mut problems, mut found, mut plays) = (Vec::new(), Vec::new(), Vec::new());
+    let mut problems = Vec::new();
+    let mut found = Vec::new();
+    let mut plays = Vec::new();
     let limit = match &run.options.limit {
         Some(text) => match Limit::from_text(text, run.inventory(), &mut found) {
             Ok(limit) => limit,
@@ -53,7 +55,9 @@ pub(crate) fn plan_play(
     limit: Option<&Limit>,
     found: &mut Vec<Warning>,
 ) -> Result<Planned, Problem> {
-    let (store, lists, files) = (Store::default(), Lists::default(), VarsFiles::default());
+    let store = Store::default();
+    let lists = Lists::default();
+    let files = VarsFiles::default();
     let vars = play.directives.vars.as_slice();
     let folder = folder_of(run, play);
     let scope = PlayScope { name: "", folder: &folder, vars, files: &files, lists: &lists, turn: None };

@@ -37,7 +37,8 @@ fn in_play(run: &Run, play: &Play, planned: &Planned) -> Option<Problem> {
 
 /// Whether a value depends on one of the names in `late`, directly or through the variables that it uses.
 pub(crate) fn depends_on(run: &Run, node: &Node, scope: &HostScope<'_>, late: &SetByTasks) -> bool {
-    let (mut open, mut seen) = (vec![node.clone()], BTreeSet::new());
+    let mut open = vec![node.clone()];
+    let mut seen = BTreeSet::new();
     while let Some(node) = open.pop() {
         let mut texts = Vec::new();
         texts_of(&node, &mut texts);

@@ -21,7 +21,8 @@ use super::{defaults, doubts, must_succeed, turns};
 /// Finds problems with tasks, handlers and rolling plays, and with the names on the command line. Also returns what is wrong with the arguments of tasks
 /// that the run may skip.
 pub(crate) fn problems(run: &Run) -> Findings {
-    let (mut problems, mut doubts) = (Vec::new(), Vec::new());
+    let mut problems = Vec::new();
+    let mut doubts = Vec::new();
     let mut found_start = run.options.start_at.is_none();
     let mut names = Vec::new();
     for play in &run.playbook.plays {

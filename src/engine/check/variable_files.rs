@@ -36,7 +36,8 @@ pub(crate) fn locked_files(run: &mut Run) -> Vec<Problem> {
 
 /// Reads the `vars_files` of every play for every host.
 pub(crate) fn read_vars_files(run: &mut Run) -> Vec<Problem> {
-    let (mut problems, mut all) = (Vec::new(), Vec::new());
+    let mut problems = Vec::new();
+    let mut all = Vec::new();
     let mut cache: HashMap<PathBuf, Vars> = HashMap::new();
     for (play, planned) in run.each_play() {
         let (files, found) = files_of_play(run, play, planned, &mut cache);

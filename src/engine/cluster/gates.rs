@@ -58,10 +58,12 @@ pub(crate) async fn order(engine: &Engine<'_>, on: &OnHost, order: GateOrder) ->
 /// Keeps a gate's answer, and reports stops that the guard was not asked about.
 pub(crate) fn note_answer(engine: &Engine<'_>, host: &str, unit: &str, answer: &GateAnswer) {
     let mut state = engine.members.state();
-    let (may_boot, may_end) = (state.may_stop(host, None), state.may_stop(host, Some(unit)));
+    let may_boot = state.may_stop(host, None);
+    let may_end = state.may_stop(host, Some(unit));
     let Some(gates) = state.gates.get_mut(host).filter(|_| answer.at.is_some()) else { return };
     let Some(gate) = gates.get_mut(unit) else { return };
-    let (booted, differs) = (gate.last.boot != answer.boot, gate.last.at != answer.at);
+    let booted = gate.last.boot != answer.boot;
+    let differs = gate.last.at != answer.at;
     gate.is_inherited &= answer.held;
     (gate.last, gate.seen) = (answer.clone(), Instant::now());
     if answer.at == Some(AtGate::NoGate) {

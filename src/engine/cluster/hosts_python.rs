@@ -51,7 +51,8 @@ pub(crate) async fn hosts_have_python(engine: &Engine<'_>) -> Result<(), Halt> {
 }
 
 fn need_python<'r>(engine: &Engine<'r>) -> BTreeMap<&'r str, Need<'r>> {
-    let (mut needs, mut may_install) = (BTreeMap::new(), false);
+    let mut needs = BTreeMap::new();
+    let mut may_install = false;
     for (play, planned) in engine.run.each_play() {
         each_with_directives(play, &mut |task, chain| {
             may_install |= task.args.to_json().to_string().contains("python");

@@ -165,7 +165,8 @@ fn held_by(engine: &Engine<'_>, host: &str, held: &Held) -> Halt {
 pub(crate) async fn keep_alive(engine: &Engine<'_>) -> u8 {
     loop {
         tokio::time::sleep(RENEW).await;
-        let (locks, run) = (engine.locks.all(), engine.run_id());
+        let locks = engine.locks.all();
+        let run = engine.run_id();
         let renewed = renewed(&locks, run).await;
         // An unreachable host is checked the next time. A lock that was lost in a reboot is re-acquired before the next turn.
         let mut lost = locks.iter().zip(renewed).filter(|(_, renewed)| matches!(renewed, Ok(Renewed::Lost)));
@@ -179,7 +180,8 @@ pub(crate) async fn keep_alive(engine: &Engine<'_>) -> u8 {
 /// checked once more, since another run may have taken the others; without that, two members can be down at once (`tests/model`). The guard deals
 /// with hosts that do not answer.
 pub(crate) async fn confirm(engine: &Engine<'_>) -> Result<(), Halt> {
-    let (held, run) = (engine.locks.all(), engine.run_id());
+    let held = engine.locks.all();
+    let run = engine.run_id();
     // The loop ends when no lock had to be re-acquired. Each host may have rebooted once in the meantime; a lock that is lost again and again
     // counts as lost.
     let mut attempts = 0..=held.len();

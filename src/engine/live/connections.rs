@@ -55,7 +55,8 @@ impl Connections {
     pub(crate) async fn session(&self, target: Target) -> Result<Arc<dyn Session>, ConnectError> {
         let (lasting, target) = self.lasting(target);
         let key = (target.name.clone(), target.place());
-        let (began, mut attempt) = (Instant::now(), 1);
+        let began = Instant::now();
+        let mut attempt = 1;
         while let Err(error) = lasting.reach(target.clone()).await {
             if !self.patience.wait_to_connect(attempt, began, &error).await {
                 self.silent.lock().insert(key);

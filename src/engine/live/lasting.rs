@@ -138,7 +138,9 @@ fn refuses(failure: &ConnectError) -> bool {
 fn changed(before: Option<&str>, session: &dyn Session) -> Option<Kind> {
     let route = session.route()?;
     let same = before.map_or(route.first, |before| before == route.through);
-    let (host, through, why) = (session.host().to_owned(), route.through.clone(), route.why.clone());
+    let host = session.host().to_owned();
+    let through = route.through.clone();
+    let why = route.why.clone();
     (!same).then_some(Kind::WayChanged { host, through, why })
 }
 

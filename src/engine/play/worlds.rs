@@ -50,7 +50,8 @@ pub(crate) fn growths(host: &str, result: &Map<String, Value>, place: &Place) ->
         return items.iter().filter_map(Value::as_object).flat_map(|item| growths(host, item, place)).collect();
     }
     if let Some(group) = result.get("add_group").and_then(Value::as_str) {
-        let (groups, parents) = (vec![group.to_owned()], names(result.get("parent_groups")));
+        let groups = vec![group.to_owned()];
+        let parents = names(result.get("parent_groups"));
         return vec![Growth { host: host.to_owned(), groups, parents, vars: Vec::new(), place: place.clone() }];
     }
     let Some(added) = result.get("add_host").and_then(Value::as_object) else { return Vec::new() };

@@ -92,7 +92,8 @@ impl Closing {
         if needed <= left {
             return Ok(());
         }
-        let (left, needed) = (left.as_secs_f64(), needed.as_secs_f64());
+        let left = left.as_secs_f64();
+        let needed = needed.as_secs_f64();
         let slowest = slowest.unwrap_or_default().as_secs_f64();
         self.halt(format!(
             "the window closes at {}, in {left:.0} s; the slowest host so far took {slowest:.1} s, so the next may take {needed:.1} s",

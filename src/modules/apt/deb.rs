@@ -37,7 +37,8 @@ pub(super) async fn install(call: &Call<'_>, files: &str) -> Result<Outcome, Fai
     if call.text("state") != Some("present") {
         return Err(Failure::new(Fault::Failed, "deb only supports state=present"));
     }
-    let (mut wanted, mut downloaded) = (Vec::new(), Vec::new());
+    let mut wanted = Vec::new();
+    let mut downloaded = Vec::new();
     for file in files.split(',') {
         if !file.contains("://") {
             if is_new(call, file).await? {

@@ -45,7 +45,9 @@ pub(in crate::modules) async fn refresh(call: &Call<'_>) -> Result<(), Failure> 
     let longest = u64::try_from(number(call, "update_cache_retry_max_delay")).unwrap_or(0);
     let patience = call.args.get("lock_timeout").and_then(Value::as_u64).unwrap_or(60);
     let patience = Duration::from_secs(patience);
-    let (began, mut tried, mut delay) = (std::time::Instant::now(), 0, 1);
+    let began = std::time::Instant::now();
+    let mut tried = 0;
+    let mut delay = 1;
     loop {
         let ran = once(call).await?;
         if ran.success() {

@@ -90,7 +90,8 @@ fn compare_text(a: &str, b: &str) -> Ordering {
         Some(c) if c.is_ascii_alphabetic() => i64::from(u32::from(c)),
         Some(c) => i64::from(u32::from(c)) + 256,
     };
-    let (mut a, mut b) = (a.chars(), b.chars());
+    let mut a = a.chars();
+    let mut b = b.chars();
     loop {
         match (a.next(), b.next()) {
             (None, None) => return Ordering::Equal,

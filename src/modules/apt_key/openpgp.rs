@@ -170,7 +170,9 @@ fn signature(body: &[u8]) -> Option<(usize, u64, Option<u64>, Option<String>)> {
     };
     let kind = reader.number(1)?;
     reader.take(2)?;
-    let (mut said, mut lifetime, mut issuer) = (0, None, None);
+    let mut said = 0;
+    let mut lifetime = None;
+    let mut issuer = None;
     // The second part is not signed, but only the issuer matters there.
     for _ in 0..2 {
         let length = reader.number(wide)?;

@@ -71,7 +71,8 @@ pub(super) fn file_name(source: &str) -> String {
 
 /// Returns the files with the source enabled: where it is switched off, else at the end of `path`.
 pub(super) fn with(files: &[File], source: &str, path: &str) -> Vec<File> {
-    let (mut files, mut found) = (files.to_vec(), false);
+    let mut files = files.to_vec();
+    let mut found = false;
     for file in &mut files {
         let mut text = String::new();
         for whole in file.text.split_inclusive('\n') {

@@ -66,7 +66,8 @@ impl Key {
 
 /// Splits options at the commas outside quotes.
 pub(super) fn options(text: &str) -> Vec<String> {
-    let (mut all, mut quote) = (vec![String::new()], None);
+    let mut all = vec![String::new()];
+    let mut quote = None;
     for c in text.chars() {
         match quote {
             None if c == ',' => {

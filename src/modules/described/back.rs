@@ -101,11 +101,13 @@ impl Described {
     ) -> Result<After, Failure> {
         let host = seat.host.as_str();
         let member = self.member(request.fleet, host)?;
-        let (started, limit) = (Instant::now(), member.of.catch_up_timeout);
+        let started = Instant::now();
+        let limit = member.of.catch_up_timeout;
         let mut starts = None;
         let mut why = Cause::new("it does not answer");
         let mut said = String::new();
-        let (mut revived, mut again) = (member.of.revive.is_none() && member.of.drain.is_none(), PAUSE);
+        let mut revived = member.of.revive.is_none() && member.of.drain.is_none();
+        let mut again = PAUSE;
         let mut took = Duration::ZERO;
         loop {
             let (probe, state) = match state(request.fleet, seat, &mut unit).await {
@@ -166,7 +168,8 @@ impl Described {
             }
             if said != why.to_string() && started.elapsed() > RECONNECT {
                 said = why.to_string();
-                let (host, act) = (host.to_owned(), "catch up".to_owned());
+                let host = host.to_owned();
+                let act = "catch up".to_owned();
                 (request.say)(Kind::Progress { host, act, text: said.clone(), done: None, total: None })?;
             }
             // A question may start a whole virtual machine, which the member needs more.
@@ -179,7 +182,8 @@ impl Described {
         if let Err(why) = &seen.health {
             return Some(why.clone());
         }
-        let (on, needed) = (seen.alone(), seen.needed.as_ref().filter(|unmet| !unmet.lasts));
+        let on = seen.alone();
+        let needed = seen.needed.as_ref().filter(|unmet| !unmet.lasts);
         if needed.is_none() && seen.size.is_none() {
             return None;
         }
@@ -203,12 +207,13 @@ impl Described {
         unit: &str,
         cause: Cause,
     ) -> Failure {
-        let (mut fault, mut others) = (Fault::MemberDown, String::new());
+        let mut fault = Fault::MemberDown;
+        let mut others = String::new();
         let on = OnHost { host: host.to_owned(), units: vec![unit.to_owned()] };
         if let Some(members) = self.look(request.fleet, &on, request.known).await.unwrap_or_default().first() {
             let count = Count::of(members, Some(&on), self.hosts.get(host).and_then(|of| of.stay));
-            let (left, all) =
-                (members.iter().filter(|seen| seen.is_healthy() && !seen.seat.is_among(&on)).count(), members.len());
+            let left = members.iter().filter(|seen| seen.is_healthy() && !seen.seat.is_among(&on)).count();
+            let all = members.len();
             if count.left < count.must {
                 fault = Fault::QuorumLost;
             }

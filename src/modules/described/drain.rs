@@ -60,8 +60,8 @@ impl Member<'_> {
 
     /// If the member is drained, and by this run: whether it was healthy until then.
     pub(super) fn health_before_drain(&self, seen: &Seen) -> Option<bool> {
-        let (drained, key) =
-            (self.fleet.kept().of::<Drained>(), (mark(&self.of.name, &seen.seat), self.host.to_owned()));
+        let drained = self.fleet.kept().of::<Drained>();
+        let key = (mark(&self.of.name, &seen.seat), self.host.to_owned());
         drained.lock().get(&key).copied().filter(|_| seen.is_drained)
     }
 

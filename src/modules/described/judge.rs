@@ -96,7 +96,8 @@ impl Count {
         let has_voters = has_voters(members);
         let counted = || members.iter().filter(|member| !has_voters || member.votes != Some(false));
         let stops = |member: &&Seen| on.is_some_and(|on| member.seat.is_among(on));
-        let (all, left) = (counted().count(), counted().filter(|member| !stops(member) && member.is_healthy()).count());
+        let all = counted().count();
+        let left = counted().filter(|member| !stops(member) && member.is_healthy()).count();
         Self { all, must: stay.unwrap_or(Stay::Majority).of(all), own: counted().filter(stops).count(), left }
     }
 
@@ -150,7 +151,9 @@ fn needed(member: &Seen, unmet: &Unmet) -> No {
 pub(super) fn may_stop(members: &[Seen], on: &OnHost, stay: Option<Stay>) -> Result<String, No> {
     let (own, others): (Vec<&Seen>, Vec<&Seen>) = members.iter().partition(|member| member.seat.is_among(on));
     let count @ Count { all, must, left, .. } = Count::of(members, Some(on), stay);
-    let (is_small, own_sick, others_sick) = (count.is_small(stay), sick(&own), sick(&others));
+    let is_small = count.is_small(stay);
+    let own_sick = sick(&own);
+    let others_sick = sick(&others);
     if let Some(why) =
         own_sick.as_ref().filter(|_| own.iter().all(|member| member.life != Life::Runs && member.lost.is_none()))
     {
@@ -206,7 +209,8 @@ pub(super) fn none_leaves(
     stay: Option<Stay>,
     stops: Stops,
 ) -> Result<Vec<(String, String)>, No> {
-    let (mut soon, mut later) = (Vec::new(), Vec::new());
+    let mut soon = Vec::new();
+    let mut later = Vec::new();
     for member in members {
         match member.outlook.as_ref().map_or(Ok(None), |outlook| allow(outlook, stops)) {
             Ok(how) => later.extend(how.map(|how| (member.seat.host.clone(), how))),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::inventory::{Entry, Node, NodeValue, Place, Problem, ScalarStyle, kind, nearest};
-use crate::playbook::{Expression, Templates};
+use crate::playbook::{Expression, Templates, TextKind};
 
 use super::description::{Condition, Description, Page, Question, Stay};
 
@@ -208,7 +208,7 @@ impl Reader {
             let help = format!("put the encrypted value into a variable, and write `{key}: \"{{{{ VARIABLE }}}}\"`");
             self.problems.push(Problem::new(&node.place, "a description cannot have an encrypted value").help(help));
         }
-        self.problems.extend(Templates::default().faults(text, &node.place, false, false));
+        self.problems.extend(Templates::default().faults_in(text, &node.place, TextKind::Value));
         Some(node.clone())
     }
 
@@ -231,7 +231,7 @@ impl Reader {
             }
         };
         self.only(&["that", "fail_msg", "wait"], "a condition", entries);
-        self.problems.extend(Templates::default().faults(&text, &that.place, true, false));
+        self.problems.extend(Templates::default().faults_in(&text, &that.place, TextKind::Expression));
         Some(Condition {
             that: Expression { place: that.place.clone(), text },
             fail_msg: value(entries, "fail_msg").and_then(|node| self.text(node, "fail_msg")),

@@ -68,7 +68,8 @@ impl Described {
     pub(super) fn without_members(&self, fleet: &dyn Fleet) -> Option<String> {
         let members = self.hosts.keys().filter_map(|host| self.member(fleet, host).ok());
         let mut searched = members.filter_map(|member| Some((member, member.found()?))).peekable();
-        let (name, units) = (&self.name, searched.peek()?.0.units().unwrap_or_default().concat().join(" or "));
+        let name = &self.name;
+        let units = searched.peek()?.0.units().unwrap_or_default().concat().join(" or ");
         searched.all(|(_, found)| found.is_empty()).then(|| {
             format!("the guard {name} guards nothing here: none of these hosts has the unit {units}; if it has another name, set the guard's `unit` (instances are `NAME@*.service`)")
         })
@@ -95,7 +96,8 @@ impl Described {
     ) -> Result<Vec<Vec<Placed>>, Failure> {
         let each: Vec<BoxFuture<'_, Result<Vec<Seat>, Failure>>> =
             hosts.iter().map(|host| Box::pin(self.seats_on(fleet, host, known)) as BoxFuture<'_, _>).collect();
-        let (mut seats, mut lost) = (Vec::new(), Vec::new());
+        let mut seats = Vec::new();
+        let mut lost = Vec::new();
         for (host, found) in hosts.iter().zip(side_by_side(each).await) {
             match found {
                 Ok(found) => seats.extend(found),
@@ -183,7 +185,8 @@ impl Described {
         known: &[OnHost],
         is_wanted: impl Fn(&[&str]) -> bool,
     ) -> Vec<(String, Result<Vec<Seen>, Failure>)> {
-        let (mut found, mut left) = (Vec::new(), self.hosts.iter().collect::<Vec<_>>());
+        let mut found = Vec::new();
+        let mut left = self.hosts.iter().collect::<Vec<_>>();
         while let Some((host, of)) = left.first().copied() {
             let hosts = self.hosts_of(fleet, host).unwrap_or_else(|_| vec![host]);
             left.retain(|(host, _)| !hosts.contains(&host.as_str()));

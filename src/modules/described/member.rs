@@ -64,7 +64,8 @@ impl<'a> Member<'a> {
 
     /// Returns a text of the description for this member.
     pub(super) fn text(&self, node: &Node, answer: &Value) -> Result<String, Failure> {
-        let (scope, text) = (Around { member: *self, answer }, node.as_str().unwrap_or_default());
+        let scope = Around { member: *self, answer };
+        let text = node.as_str().unwrap_or_default();
         Templates::default().text(text, &node.place, &scope).map_err(|problem| self.wrong(&problem))
     }
 

@@ -33,8 +33,11 @@ impl Described {
         let Some(seen) = members.iter().filter(|seen| seen.is_healthy()).min_by_key(|seen| seen.votes) else {
             return Ok(None);
         };
-        let (member, host, guard) = (self.member_of(fleet, seen)?, &seen.seat.host, &self.name);
-        let (complete, key) = (fleet.kept().of::<Complete>(), (guard.clone(), seen.seat.cluster.clone()));
+        let member = self.member_of(fleet, seen)?;
+        let host = &seen.seat.host;
+        let guard = &self.name;
+        let complete = fleet.kept().of::<Complete>();
+        let key = (guard.clone(), seen.seat.cluster.clone());
         if partial::is_accepted(fleet, host) || complete.0.lock().contains(&key) {
             return Ok(None);
         }

@@ -178,7 +178,8 @@ impl AnyTask for Described {
 
     fn gate_rule<'a>(&'a self, fleet: &'a dyn Fleet, host: &'a str, unit: &'a str) -> BoxFuture<'a, Option<GateRule>> {
         Box::pin(async move {
-            let (member, hosts) = (self.member(fleet, host).ok()?.in_unit(unit), self.hosts_of(fleet, host).ok()?);
+            let member = self.member(fleet, host).ok()?.in_unit(unit);
+            let hosts = self.hosts_of(fleet, host).ok()?;
             let place = hosts.iter().position(|other| *other == host)?;
             let mut rule = GateRule::by_the_clock(place, hosts.len(), member.of.catch_up_timeout);
             let all = hosts
@@ -230,7 +231,8 @@ impl Described {
         on: &OnHost,
         by_health: bool,
     ) -> Result<Vec<InUnit>, Failure> {
-        let (mut found, probe) = (Vec::new(), fleet.probe(&on.host).await?);
+        let mut found = Vec::new();
+        let probe = fleet.probe(&on.host).await?;
         let mut seats = self.seats_on(fleet, &on.host, std::slice::from_ref(on)).await?;
         seats.retain(|seat| seat.is_among(on));
         if by_health && seats.len() > 1 {

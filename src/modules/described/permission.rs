@@ -58,12 +58,15 @@ impl Described {
         let (PermissionRequest { fleet, say, .. }, Some(first)) = (request, request.waiting.first()) else {
             return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
         };
-        let (mut wait, mut said, history) = (Wait::new(), String::new(), History::of(fleet, &self.name));
+        let mut wait = Wait::new();
+        let mut said = String::new();
+        let history = History::of(fleet, &self.name);
         let mut is_complete = false;
         loop {
             let asked = Instant::now();
             let (clusters, waiting) = unless_stopped(fleet, &said, self.look_for(request, first)).await??;
-            let (took, members) = (asked.elapsed(), clusters.concat());
+            let took = asked.elapsed();
+            let members = clusters.concat();
             // If a host has members of several clusters, each guard is asked until all of them agree. A member is drained only once for that.
             for on in &waiting {
                 if drained.is_empty() {
@@ -131,7 +134,8 @@ impl Described {
             }
             if said != no.reason() {
                 no.reason().clone_into(&mut said);
-                let (host, act) = (on.host.clone(), "guard".to_owned());
+                let host = on.host.clone();
+                let act = "guard".to_owned();
                 say(Kind::Progress { host, act, text: said.clone(), done: None, total: None })?;
             }
             unless_stopped(fleet, &said, tokio::time::sleep(PAUSE.max(took))).await?;
@@ -177,7 +181,9 @@ impl Described {
         }
         for count in turn.clusters.iter().map(|members| Count::of(members, Some(turn.on), turn.of.stay)) {
             if count.is_small(turn.of.stay) {
-                let (name, all, host) = (&self.name, count.all, &turn.on.host);
+                let name = &self.name;
+                let all = count.all;
+                let host = &turn.on.host;
                 let text = format!(
                     "{name}: a cluster of {all} has no majority without one member: it is down while {host} restarts"
                 );

@@ -76,7 +76,8 @@ impl Member<'_> {
             return Ok(Err("the answer has more than 1 MiB; let `ask` print only the lines that matter".to_owned()));
         }
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim_end_matches('\n').to_owned();
-        let (stdout, stderr) = (text(&ran.stdout), text(&ran.stderr));
+        let stdout = text(&ran.stdout);
+        let stderr = text(&ran.stderr);
         let lines: Vec<&str> = stdout.lines().collect();
         Ok(Ok(with_json(json!({ "rc": ran.rc, "stdout": stdout, "stdout_lines": lines, "stderr": stderr }), &stdout)))
     }

@@ -70,7 +70,8 @@ fn may_stop(members: &[Seen], seen: &Seen, of: &Description, missing: Option<&st
     if let Some(why) = missing {
         return Err(why.to_owned());
     }
-    let (on, stops) = (seen.alone(), Stops { left: 1, back: of.catch_up_timeout });
+    let on = seen.alone();
+    let stops = Stops { left: 1, back: of.catch_up_timeout };
     match judge::none_leaves(members, &on, of.stay, stops).and_then(|_| judge::may_stop(members, &on, of.stay)) {
         Ok(_) if seen.life == Life::Broken => Ok("it takes no part in the cluster, so it goes first".to_owned()),
         Ok(why) => Ok(why),

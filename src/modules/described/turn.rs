@@ -76,7 +76,9 @@ impl Turn<'_> {
 
     /// Decides for all clusters. `left` is the number of stops that are still to come. With `mends`, an unhealthy member has had its time to recover.
     pub(super) fn verdict(&self, left: usize, mends: bool) -> Result<Yes, No> {
-        let (mut reasons, mut later, stops) = (Vec::new(), Vec::new(), Stops { left, back: self.of.catch_up_timeout });
+        let mut reasons = Vec::new();
+        let mut later = Vec::new();
+        let stops = Stops { left, back: self.of.catch_up_timeout };
         for members in &self.clusters {
             later.extend(judge::none_leaves(members, self.on, self.of.stay, stops)?);
             // A member that is not healthy because it was drained needs what a healthy one does.

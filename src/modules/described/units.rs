@@ -48,8 +48,10 @@ impl Member<'_> {
 
     /// Returns the units of each member on the host. `known` may have some that the run has installed since the first search.
     pub(super) async fn search(&self, probe: Option<&Probe>, known: &[OnHost]) -> Result<Vec<Vec<String>>, Failure> {
-        let (kept, wanted) = (self.fleet.kept().of::<Searched>(), self.units()?);
-        let (before, signs) = (kept.lock().get(&self.key()).cloned(), wanted.concat());
+        let kept = self.fleet.kept().of::<Searched>();
+        let wanted = self.units()?;
+        let before = kept.lock().get(&self.key()).cloned();
+        let signs = wanted.concat();
         let is_new = |unit: &&String| before.as_ref().is_none_or(|found| !found.names.contains(unit));
         let new: Vec<&String> =
             known.iter().filter(|on| on.host == self.host).flat_map(|on| &on.units).filter(is_new).collect();

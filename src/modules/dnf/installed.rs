@@ -99,7 +99,9 @@ pub(super) async fn all(call: &Call<'_>, root: &str) -> Result<BTreeSet<String>,
 
 /// Returns the packages that dnf is about to install, by the summary of its transaction: a long name has a line of its own.
 pub(super) fn planned(printed: &str) -> Vec<String> {
-    let (mut found, mut installs, mut name) = (Vec::new(), false, None);
+    let mut found = Vec::new();
+    let mut installs = false;
+    let mut name = None;
     for line in printed.lines() {
         if !line.starts_with(' ') {
             installs =
@@ -174,7 +176,8 @@ fn compare(there: &str, wanted: &str) -> Ordering {
     {
         return compare_part(&a, &b);
     }
-    let (there, wanted) = (rest(there), rest(wanted));
+    let there = rest(there);
+    let wanted = rest(wanted);
     let (version, release) = there.split_once('-').unwrap_or((&there, ""));
     match wanted.split_once('-') {
         Some((wanted, wanted_release)) => {

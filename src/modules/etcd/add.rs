@@ -130,7 +130,8 @@ fn peer_urls(call: &Call<'_>) -> Vec<String> {
 }
 
 async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
-    let (name, urls) = (call.text("name").unwrap_or_default(), peer_urls(call));
+    let name = call.text("name").unwrap_or_default();
+    let urls = peer_urls(call);
     at_work::wait_everywhere(call.fleet, super::unit_of(call), call.say).await?;
     let survey = survey(call.fleet, super::unit_of(call), None).await;
     let told = told(call, &survey).await?;
@@ -171,7 +172,8 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
     if phase != "add" {
         return Ok(unchanged);
     }
-    let (host, act) = (call.host.to_owned(), format!("add {name} to the cluster"));
+    let host = call.host.to_owned();
+    let act = format!("add {name} to the cluster");
     if call.change.is_none() {
         (call.say)(Kind::ActPlanned { host, act })?;
         return Ok(Outcome { changed: true, ..unchanged });
@@ -296,14 +298,18 @@ fn fact(told: &Told<'_>, others: &[MemberEntry], name: &str, urls: &[String]) ->
 /// Waits until the new member has caught up, and gives a learner its vote. etcd itself refuses a learner that is behind (v3.5.35
 /// server/etcdserver/server.go, `isLearnerReady`, read 2026-12-21).
 async fn vote(call: &Call<'_>) -> Result<Outcome, Failure> {
-    let (name, urls, begun) = (call.text("name").unwrap_or_default(), peer_urls(call), Instant::now());
+    let name = call.text("name").unwrap_or_default();
+    let urls = peer_urls(call);
+    let begun = Instant::now();
     if call.change.is_none() {
-        let (host, act) = (call.host.to_owned(), format!("wait until {name} has caught up"));
+        let host = call.host.to_owned();
+        let act = format!("wait until {name} has caught up");
         (call.say)(Kind::ActPlanned { host, act })?;
         return Ok(Outcome { changed: true, ..Outcome::default() });
     }
     let mut survey = survey(call.fleet, super::unit_of(call), None).await;
-    let (mut changed, mut said) = (false, String::new());
+    let mut changed = false;
+    let mut said = String::new();
     loop {
         let reason = match told(call, &survey).await {
             Ok(told) => match told.members.iter().find(|entry| entry.peer_urls == urls) {
@@ -347,7 +353,8 @@ async fn vote(call: &Call<'_>) -> Result<Outcome, Failure> {
         }
         if reason != said {
             said.clone_from(&reason);
-            let (host, act) = (call.host.to_owned(), "wait for the new member".to_owned());
+            let host = call.host.to_owned();
+            let act = "wait for the new member".to_owned();
             (call.say)(Kind::Progress { host, act, text: reason, done: None, total: None })?;
         }
         tokio::time::sleep(PAUSE).await;
@@ -364,7 +371,8 @@ async fn keeps_failing(call: &Call<'_>) -> Result<bool, Failure> {
 /// Asks for the vote, and returns why it is not there yet.
 async fn promoted(told: &Told<'_>, id: u64) -> String {
     let Api::V3 { prefix } = etcd::api(&told.version) else { return "the release has no learners".to_owned() };
-    let (path, body) = (format!("{prefix}/cluster/member/promote"), json!({ "ID": id.to_string() }));
+    let path = format!("{prefix}/cluster/member/promote");
+    let body = json!({ "ID": id.to_string() });
     match told.facts.client.send("POST", &path, &body).await {
         Ok(answer) if answer.status == 200 => "it has just got its vote".to_owned(),
         Ok(answer) => String::from_utf8_lossy(&answer.body).trim().chars().take(200).collect(),

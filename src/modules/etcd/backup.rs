@@ -156,7 +156,8 @@ async fn back_up(call: &Call<'_>) -> Result<Outcome, Failure> {
     }
     result.insert("sha256".into(), json!(manifest.sha256));
     result.insert("size".into(), json!(manifest.size));
-    let (host, proof) = (call.host.to_owned(), manifest.words());
+    let host = call.host.to_owned();
+    let proof = manifest.words();
     result.insert("proof".into(), json!(proof));
     (call.say)(Kind::BackupTaken { host, path: shown, size: manifest.size, proof })?;
     Ok(Outcome { changed: true, result, ..Outcome::default() })
@@ -179,7 +180,8 @@ pub(super) async fn room(probe: &Probe, size: u64, before: u64) -> Result<(), Fa
     if space.free >= needed {
         return Ok(());
     }
-    let (free, needed) = (space.free >> 20, needed >> 20);
+    let free = space.free >> 20;
+    let needed = needed >> 20;
     Err(refused(
         probe.name(),
         format!("{} has {free} MiB free, but backing up {} MiB of data needs {needed} MiB", space.mount, size >> 20),
@@ -387,7 +389,9 @@ async fn with_signs_of_life<T>(
         if let Ok(done) = tokio::time::timeout(SIGN_OF_LIFE, &mut work).await {
             return done;
         }
-        let (host, act, text) = (call.host.to_owned(), act.to_owned(), text.clone());
+        let host = call.host.to_owned();
+        let act = act.to_owned();
+        let text = text.clone();
         (call.say)(Kind::Progress { host, act, text, done: None, total: None })?;
     }
 }

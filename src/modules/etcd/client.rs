@@ -401,7 +401,8 @@ impl Client {
     /// Validates or enables a downgrade to the version's minor.
     pub(super) async fn downgrade(&self, action: &str, version: &semver::Version) -> Result<(), ClientError> {
         let Api::V3 { prefix } = etcd::api(&self.version().await?) else { return Err(ClientError::NoV3) };
-        let (path, body) = (format!("{prefix}/maintenance/downgrade"), etcd::downgrade_to(action, version));
+        let path = format!("{prefix}/maintenance/downgrade");
+        let body = etcd::downgrade_to(action, version);
         let answer = self.json("POST", &path, &body, CHANGE).await?;
         Ok(etcd::downgrade_taken(answer.status, &answer.body)?)
     }
@@ -434,7 +435,8 @@ impl Client {
     /// Returns the hash of this member's keys at a revision; `None` if the member cannot compute it. The member reads all keys for it.
     pub(super) async fn key_hash(&self, revision: u64) -> Result<Option<KeyHash>, ClientError> {
         let Api::V3 { prefix } = etcd::api(&self.version().await?) else { return Err(ClientError::NoV3) };
-        let (path, body) = (format!("{prefix}/maintenance/hashkv"), etcd::key_hash_at(revision));
+        let path = format!("{prefix}/maintenance/hashkv");
+        let body = etcd::key_hash_at(revision);
         let answer = self.json("POST", &path, &body, WHOLE_STORE).await?;
         Ok(etcd::key_hash(answer.status, &answer.body)?)
     }

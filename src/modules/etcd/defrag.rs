@@ -166,7 +166,8 @@ impl<'c> Turn<'c> {
 
     /// Describes the possible gain for people.
     fn words(&self) -> String {
-        let (name, before) = (&self.view.name, size(self.store.db_size));
+        let name = &self.view.name;
+        let before = size(self.store.db_size);
         match self.store.db_in_use {
             Some(used) => {
                 let free = size(self.store.db_size.saturating_sub(used));
@@ -183,7 +184,8 @@ impl<'c> Turn<'c> {
         let needed = self.store.db_in_use.unwrap_or(self.store.db_size);
         let space = call.probe.space(&self.facts.data.dir).await?;
         if space.free <= needed {
-            let (free, needed) = (size(space.free), size(needed));
+            let free = size(space.free);
+            let needed = size(needed);
             let what =
                 format!("{} has {free} free, but the new database needs {needed} beside the old one", space.mount);
             return Err(refused(call.host, what));
@@ -194,7 +196,8 @@ impl<'c> Turn<'c> {
 
     /// Checks for faults of the release that may damage data: refuses when they would, and warns when it depends on the disk.
     async fn is_safe(&self) -> Result<(), Failure> {
-        let (call, version) = (self.call, self.version());
+        let call = self.call;
+        let version = self.version();
         let left = self.facts.data.dir.join("member/snap/db.tmp");
         if let Some(mended) = etcd::merges_leftovers(version)
             && call.probe.stat(&left, false).await?.is_some()
@@ -234,7 +237,8 @@ impl<'c> Turn<'c> {
 
     /// Defragments the member and waits until it is healthy again; returns the new size of its database in bytes.
     async fn defragment(&self) -> Result<u64, Failure> {
-        let (call, host) = (self.call, self.call.host);
+        let call = self.call;
+        let host = self.call.host;
         let patience = etcd::patience(self.store.db_size);
         let act = format!("defragment, {}", self.words());
         (call.say)(Kind::ActBegins { host: host.to_owned(), act })?;
@@ -284,7 +288,9 @@ impl<'c> Turn<'c> {
     async fn down(&self, why: &Cause) -> Failure {
         let view = self.survey.look().await;
         let sound = serving(&view);
-        let (host, of, unit) = (self.call.host, view.hosts.len(), &self.facts.unit);
+        let host = self.call.host;
+        let of = view.hosts.len();
+        let unit = &self.facts.unit;
         let text = format!(
             "{sound} of {of} members answer reads through raft\n\
              see `journalctl -u {unit}` on {host}; no later member is touched"
@@ -295,7 +301,8 @@ impl<'c> Turn<'c> {
 
     /// Disarms the `NOSPACE` alarms if every member is below its quota; returns their descriptions.
     async fn disarm(&self) -> Result<Vec<String>, Failure> {
-        let (call, host) = (self.call, self.call.host);
+        let call = self.call;
+        let host = self.call.host;
         let alarms: Vec<Alarm> =
             self.facts.awaited_view(call).await?.alarms.into_iter().filter(Alarm::is_no_space).collect();
         let words = alarms.iter().map(Alarm::to_string).collect();

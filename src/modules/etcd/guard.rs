@@ -53,7 +53,8 @@ impl Guard for EtcdGuard {
             at_work::wait_everywhere(ask.fleet, unit, ask.say).await?;
             let survey = survey(ask.fleet, unit, None).await;
             let mut survey = if past { survey.past_no_space() } else { survey };
-            let (mut patience, mut said) = (Patience::new(), String::new());
+            let mut patience = Patience::new();
+            let mut said = String::new();
             loop {
                 if let Some(failure) = survey.unreachable() {
                     return Err(failure.clone());
@@ -68,7 +69,8 @@ impl Guard for EtcdGuard {
                 }
                 if said != choice.verdict.reason {
                     said.clone_from(&choice.verdict.reason);
-                    let (host, act) = (choice.host.clone(), "guard".to_owned());
+                    let host = choice.host.clone();
+                    let act = "guard".to_owned();
                     (ask.say)(Kind::Progress { host, act, text: said.clone(), done: None, total: None })?;
                 }
                 unless_stopped(ask.fleet, &said, tokio::time::sleep(PAUSE)).await?;

@@ -93,7 +93,8 @@ impl Module for EtcdHealth {
                 }
                 if reason != said {
                     said.clone_from(&reason);
-                    let (host, act) = (call.host.to_owned(), "wait for the cluster".to_owned());
+                    let host = call.host.to_owned();
+                    let act = "wait for the cluster".to_owned();
                     (call.say)(Kind::Progress { host, act, text: reason, done: None, total: None })?;
                 }
                 tokio::time::sleep(PAUSE).await;
@@ -191,7 +192,8 @@ fn upgraded(call: &Call<'_>, view: &ClusterView, goal: (u64, u64)) -> Result<(),
     }
     let members = u64::try_from(members.len()).unwrap_or(u64::MAX);
     if call.flag("downgrade") {
-        let (cluster, version) = (format!("{:x}", first.cluster), first.version.server.to_string());
+        let cluster = format!("{:x}", first.cluster);
+        let version = first.version.server.to_string();
         return (call.say)(Kind::ClusterDowngraded { cluster, members, version });
     }
     // Once the members have agreed on this version, an older minor panics at its start, or serves data that it does not understand: etcd sets this
@@ -241,7 +243,8 @@ fn unfinished(lost: Failure, goal: Option<(u64, u64)>) -> Failure {
 fn too_late(look: &Look, goal: Option<(u64, u64)>, reason: &str, limit: Duration, fault: Fault) -> Failure {
     let waited = limit.as_secs();
     let view = &look.view;
-    let (sound, of) = (serving(view), view.hosts.len());
+    let sound = serving(view);
+    let of = view.hosts.len();
     // This also applies under an alarm, because no member is down because of it.
     if let Some((major, minor)) = goal.filter(|_| sound == of) {
         let text = format!(

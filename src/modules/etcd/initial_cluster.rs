@@ -65,7 +65,8 @@ async fn update(call: &Call<'_>) -> Result<Outcome, Failure> {
     if files.is_empty() {
         return Ok(outcome());
     }
-    let (host, act) = (call.host.to_owned(), format!("name the current members in {}", files.join(", ")));
+    let host = call.host.to_owned();
+    let act = format!("name the current members in {}", files.join(", "));
     let Some(change) = &call.change else {
         (call.say)(Kind::ActPlanned { host, act })?;
         return Ok(outcome());

@@ -212,7 +212,8 @@ impl Roll<'_> {
             let watched = self.watch(&transaction, &self.to).await?;
             attempts += 1;
             companions::tell_left_down(self.call, &self.facts.unit, &watched.receipt)?;
-            let (last, host) = (attempts == permission::ATTEMPTS, self.host());
+            let last = attempts == permission::ATTEMPTS;
+            let host = self.host();
             let text = match watched.against {
                 Some(against) if last => return Err(against),
                 Some(against) => {

@@ -171,7 +171,8 @@ fn steps(
         running.reverse();
     }
     let mut running = running.into_iter();
-    let (from, ahead) = (running.next(), running.next());
+    let from = running.next();
+    let ahead = running.next();
     let Some(from) = from else { return Err(refused(call.host, "no member was queried")) };
     let fault = |fault: etcd::PathFault| refused(call.host, fault);
     let Some(ahead) = ahead else { return way(rules, &from, to, &at_hand).map_err(fault) };

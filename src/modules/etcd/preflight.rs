@@ -193,7 +193,8 @@ fn data_dir(call: &Call<'_>, facts: &Facts) -> Result<(), Failure> {
 
 /// Checks that the unit can start the target, and starts it after a reboot.
 pub(super) fn unit(call: &Call<'_>, facts: &Facts, target: &Version) -> Result<(), Failure> {
-    let (unit, kind) = (&facts.unit, facts.state.kind());
+    let unit = &facts.unit;
+    let kind = facts.state.kind();
     by_order(call.host, unit, &facts.state)?;
     if kind == "notify" && !has_files(call) && !since::TELLS_SYSTEMD.holds(target) {
         let what = format!("{unit} is Type=notify, but etcd {target} never reports that it is ready; use Type=simple");

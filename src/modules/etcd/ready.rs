@@ -70,7 +70,8 @@ impl Module for EtcdReady {
             if call.change.is_none() {
                 // A check run stays on the first version, where none of this can be checked.
                 for first in &then {
-                    let (host, act) = (call.host.to_owned(), first.in_words().to_owned());
+                    let host = call.host.to_owned();
+                    let act = first.in_words().to_owned();
                     (call.say)(Kind::ActPlanned { host, act })?;
                     done.push(first.word());
                 }
@@ -155,7 +156,8 @@ impl<'c> Work<'c> {
     }
 
     async fn delete(&self, prefix: &str) -> Result<(), Failure> {
-        let (client, key) = (&self.facts.client, json!({ "key": KEY }));
+        let client = &self.facts.client;
+        let key = json!({ "key": KEY });
         let mut answer = client.call(prefix, "kv/deleterange", &key).await;
         if answer.as_ref().is_ok_and(|answer| answer.status == 404) {
             // The gateway of 3.0.0 to 3.0.3 deletes only within a transaction.
@@ -174,7 +176,8 @@ impl<'c> Work<'c> {
         let view = self.survey.look().await;
         let goal = view.hosts.values().flatten().map(|member| member.index).max().unwrap_or_default();
         self.begins(format!("write to quorate's own key until every member has a snapshot of index {goal} or later"))?;
-        let (begun, mut written) = (Instant::now(), 0);
+        let begun = Instant::now();
+        let mut written = 0;
         let outcome = loop {
             let puts = join_all((0..AT_ONCE).map(|_| put(&self.facts.client, prefix))).await;
             let failure = puts.into_iter().find_map(Result::err);
@@ -234,7 +237,8 @@ impl<'c> Work<'c> {
         let hidden = v2_hidden::names(self.facts).await.map_err(|error| self.failed(error))?;
         let moved = Migration::new(&self.facts.client, prefix, hidden).run().await.map_err(|why| self.failed(why))?;
         let text = format!("{moved} keys were moved into the v3 store, each verified by reading it back");
-        let (host, act) = (self.host().to_owned(), "v2 store".to_owned());
+        let host = self.host().to_owned();
+        let act = "v2 store".to_owned();
         (self.call.say)(Kind::Progress { host, act, text, done: None, total: None })?;
         self.v2_is_empty().await
     }

@@ -208,7 +208,8 @@ fn compare(path: &Path, want: &[u8; 32], found: &[u8; 32], by: &str) -> Result<(
     if want == found {
         return Ok(());
     }
-    let (want, found) = (hex(want), hex(found));
+    let want = hex(want);
+    let found = hex(found);
     Err(Failure::new(
         Fault::Refused,
         format!("{}: wrong checksum\nexpected {want} ({by})\nfound    {found}", path.display()),
@@ -280,7 +281,9 @@ pub(super) async fn take(
     machine: &str,
 ) -> Result<Binary, Failure> {
     let unpacked = call.fleet.kept().of::<Unpacked>();
-    let (version, machine, into) = (version.clone(), machine.to_owned(), call.run_dir.join("binaries"));
+    let version = version.clone();
+    let machine = machine.to_owned();
+    let into = call.run_dir.join("binaries");
     let work = tokio::task::spawn_blocking(move || origin.obtain(name, &version, &machine, &into, &unpacked));
     work.await.map_err(|error| Failure::new(Fault::Bug, format!("unpacking: {error}")))?
 }
@@ -288,7 +291,8 @@ pub(super) async fn take(
 /// Unpacks releases while the hosts are still checked, in the order in which they will be staged. Whatever fails is found again when a release is needed.
 pub(super) fn unpack_ahead(call: &Call<'_>, wanted: Vec<(semver::Version, String)>) {
     let Ok(origin @ Origin::Releases(_)) = Origin::from_call(call) else { return };
-    let (run, into) = (Arc::downgrade(&call.fleet.kept().of::<Unpacked>()), call.run_dir.join("binaries"));
+    let run = Arc::downgrade(&call.fleet.kept().of::<Unpacked>());
+    let into = call.run_dir.join("binaries");
     // No task waits for it. When the run ends, it finishes the release that it is unpacking, and stops.
     drop(tokio::task::spawn_blocking(move || {
         for (version, machine) in wanted {

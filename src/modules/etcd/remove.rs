@@ -59,7 +59,8 @@ impl Module for EtcdRemove {
 }
 
 async fn remove(call: &Call<'_>) -> Result<Outcome, Failure> {
-    let (unit, name) = (super::unit_of(call), call.text("member").unwrap_or_default());
+    let unit = super::unit_of(call);
+    let name = call.text("member").unwrap_or_default();
     at_work::wait_everywhere(call.fleet, unit, call.say).await?;
     let survey = survey(call.fleet, unit, None).await;
     let view = survey.look_until(|view| !may_remove(view, name).is_err_and(|refusal| refusal.may_pass())).await;
@@ -105,14 +106,16 @@ fn serving_now(view: &ClusterView, host: &str) -> bool {
 
 /// Stops and disables the unit of a member that has left its cluster. The guard is not asked, since the member has no vote any more.
 async fn stop(call: &Call<'_>) -> Result<Outcome, Failure> {
-    let (unit, begun) = (unit_on(call.fleet, &call.probe, super::unit_of(call)).await?, Instant::now());
+    let unit = unit_on(call.fleet, &call.probe, super::unit_of(call)).await?;
+    let begun = Instant::now();
     let state = call.probe.unit(&unit).await?;
     let runs = !matches!(state.active_state(), "inactive" | "failed");
     let enabled = state.unit_file_state() == "enabled";
     if !runs && !enabled {
         return Ok(Outcome::default());
     }
-    let (host, act) = (call.host.to_owned(), format!("stop and disable {unit}"));
+    let host = call.host.to_owned();
+    let act = format!("stop and disable {unit}");
     let Some(change) = &call.change else {
         (call.say)(Kind::ActPlanned { host, act })?;
         return Ok(Outcome { changed: true, ..Outcome::default() });
@@ -211,7 +214,8 @@ async fn settled(call: &Call<'_>, survey: &Survey, removal: &Removal) -> Result<
             return Ok(());
         };
         if begun.elapsed() >= SETTLES {
-            let (host, seconds) = (call.host, SETTLES.as_secs());
+            let host = call.host;
+            let seconds = SETTLES.as_secs();
             let text = format!(
                 "{} was to be removed, but after {seconds} s {reason}\nrun again: it continues where it stopped",
                 removal.member.name

@@ -97,8 +97,8 @@ struct Found {
 
 async fn renew(call: &Call<'_>) -> Result<Outcome, Failure> {
     at_work::wait(call, super::unit_of(call)).await?;
-    let (phase, folder) =
-        (call.text("phase").unwrap_or("write"), Path::new(call.text("certificates").unwrap_or_default()));
+    let phase = call.text("phase").unwrap_or("write");
+    let folder = Path::new(call.text("certificates").unwrap_or_default());
     let round = match (phase, call.text("round")) {
         ("together", _) => Round::Together,
         (_, Some("trust")) => Round::Trust,

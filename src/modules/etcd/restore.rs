@@ -175,7 +175,8 @@ impl Restore<'_> {
     }
 
     fn progress(&self, text: String) -> Result<(), Failure> {
-        let (host, act) = (self.host().to_owned(), "restore".to_owned());
+        let host = self.host().to_owned();
+        let act = "restore".to_owned();
         (self.call.say)(Kind::Progress { host, act, text, done: None, total: None })
     }
 

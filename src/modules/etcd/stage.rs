@@ -73,7 +73,8 @@ async fn stage(call: &Call<'_>) -> Result<Outcome, Failure> {
         Box::pin(Installed::find(&call.probe, &facts, &version)),
         Box::pin(Tool::find(call, &facts, &version)),
     );
-    let (binary, place) = (binary?, place?);
+    let binary = binary?;
+    let place = place?;
     let mut result = Map::new();
     result.insert("path".into(), json!(place.staged.as_str()));
     let want = binary.as_ref().map_or(&place.running, |binary| &binary.sha256);

@@ -161,6 +161,8 @@ fn forwarded(forward: &[Value]) -> Result<String, String> {
         Some(other) => Some(other.to_string()),
     };
     let needed = |name: &str| text(name).ok_or_else(|| format!("{name} must be specified for port forward"));
-    let (port, proto, to) = (needed("port")?, needed("proto")?, needed("toport")?);
+    let port = needed("port")?;
+    let proto = needed("proto")?;
+    let to = needed("toport")?;
     Ok(format!("port={port}:proto={proto}:toport={to}:toaddr={}", text("toaddr").unwrap_or_default()))
 }

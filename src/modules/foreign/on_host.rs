@@ -73,7 +73,9 @@ impl<'c> OnHost<'c> {
         let pythons = call.fleet.kept().of::<Pythons>();
         // A delegated task runs on another host than the one it works for.
         let interpreter = python(call.fleet, call.probe.host().name(), &call.probe, call.module).await?;
-        let (name, change, lost) = (call.host, call.change.as_ref(), Mutex::default());
+        let name = call.host;
+        let change = call.change.as_ref();
+        let lost = Mutex::default();
         Ok(Self { name, scope: call.scope, probe: &call.probe, change, ansible, pythons, interpreter, lost })
     }
 
@@ -94,7 +96,8 @@ impl<'c> OnHost<'c> {
 
     /// Notes why something failed, for the task's own result.
     fn not_done(&self, failure: Failure) -> NotDone {
-        let (msg, fault) = (failure.msg.clone(), failure.fault);
+        let msg = failure.msg.clone();
+        let fault = failure.fault;
         if matches!(fault, Fault::Failed | Fault::Refused) {
             return NotDone::Refused(msg);
         }

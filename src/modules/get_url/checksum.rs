@@ -82,7 +82,8 @@ impl Checksum {
 
 /// Returns the digest of a local file, in hex.
 pub(super) async fn of_local(algorithm: &str, path: &Path) -> Result<String, Failure> {
-    let (algorithm, owned) = (algorithm.to_owned(), path.to_path_buf());
+    let algorithm = algorithm.to_owned();
+    let owned = path.to_path_buf();
     let summed = tokio::task::spawn_blocking(move || match algorithm.as_str() {
         "md5" => sum::<Md5>(&owned),
         "sha1" => sum::<Sha1>(&owned),
@@ -96,7 +97,9 @@ pub(super) async fn of_local(algorithm: &str, path: &Path) -> Result<String, Fai
 }
 
 fn sum<D: Digest>(path: &Path) -> std::io::Result<String> {
-    let (mut file, mut sum, mut chunk) = (std::fs::File::open(path)?, D::new(), vec![0; 64 * 1024]);
+    let mut file = std::fs::File::open(path)?;
+    let mut sum = D::new();
+    let mut chunk = vec![0; 64 * 1024];
     loop {
         let read = file.read(&mut chunk)?;
         let Some(bytes) = chunk.get(..read).filter(|bytes| !bytes.is_empty()) else { break };

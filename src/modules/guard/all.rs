@@ -147,7 +147,8 @@ impl AllGuards {
         }
         for (_, InUnit { unit, all, .. }) in self.members_in(fleet, on, false).await? {
             let Some(second) = all.iter().find(|other| **other != unit && started.contains(other)) else { continue };
-            let (host, state) = (&on.host, fleet.probe(&on.host).await?.unit(&unit).await?);
+            let host = &on.host;
+            let state = fleet.probe(&on.host).await?.unit(&unit).await?;
             if state.is_up() && !stopped.contains(&unit) && !state.get("Names").split(' ').any(|name| name == second) {
                 let what = format!("the member runs in {unit}, so {second} would start it a second time");
                 let next = format!("stop {unit} first, or use `quorate run restart --limit {host}`");

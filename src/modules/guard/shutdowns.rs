@@ -43,7 +43,8 @@ pub(in crate::modules) fn allow(outlook: &Outlook, stops: Stops) -> Result<Optio
         Some(Leaves::Now) => return Err(Leaves::Now.to_string()),
         Some(leaves @ Leaves::At { time, .. }) => (leaves, time),
     };
-    let (left, take) = (time.duration_since(outlook.clock), stops.take());
+    let left = time.duration_since(outlook.clock);
+    let take = stops.take();
     if left > SignedDuration::try_from(take).unwrap_or(SignedDuration::MAX) {
         return Ok(Some(format!(
             "{leaves}, in {}; no member is stopped in the last {} before it",

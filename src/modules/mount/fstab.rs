@@ -51,7 +51,8 @@ pub(super) fn field(value: &str) -> String {
 
 /// Reads a field with codes, as it is also in /proc/self/mountinfo.
 pub(super) fn value(field: &str) -> String {
-    let (mut bytes, mut rest) = (Vec::new(), field.as_bytes());
+    let mut bytes = Vec::new();
+    let mut rest = field.as_bytes();
     while let [first, tail @ ..] = rest {
         let code = tail.get(..3).and_then(|digits| std::str::from_utf8(digits).ok());
         let code = code.filter(|_| *first == b'\\').and_then(|digits| u8::from_str_radix(digits, 8).ok());
@@ -69,7 +70,8 @@ fn is_for(entry: &Entry, name: &str, src: Option<&str>) -> bool {
 
 /// Returns the file with this entry. A line that says the same stays as it is.
 pub(super) fn with(text: &str, entry: &Entry) -> String {
-    let (mut new, mut exists) = (String::new(), false);
+    let mut new = String::new();
+    let mut exists = false;
     for line in text.lines() {
         match Entry::read(line).filter(|old| is_for(old, &entry.name, Some(&entry.src))) {
             Some(old) => {

@@ -69,9 +69,12 @@ impl Release {
         let like = text("ID_LIKE").to_ascii_lowercase();
         let of = |id: &str| FAMILIES.iter().find(|(known, _)| *known == id).map(|(_, family)| *family);
         let family = of(&id).or_else(|| like.split_whitespace().find_map(of)).unwrap_or_default().to_owned();
-        let (name, version, version_id, pretty_name) =
-            (text("NAME"), text("VERSION"), text("VERSION_ID"), text("PRETTY_NAME"));
-        let (codename, cpe_name) = (host.setting(path, "VERSION_CODENAME"), host.setting(path, "CPE_NAME"));
+        let name = text("NAME");
+        let version = text("VERSION");
+        let version_id = text("VERSION_ID");
+        let pretty_name = text("PRETTY_NAME");
+        let codename = host.setting(path, "VERSION_CODENAME");
+        let cpe_name = host.setting(path, "CPE_NAME");
         Some(Self { id, family, name, version, version_id, pretty_name, codename, cpe_name })
     }
 
@@ -189,7 +192,8 @@ pub(super) fn lsb(host: &HostTexts) -> Facts {
     let found = if let Some(id) = said("Distributor ID:") {
         Some((id, said("Description:"), said("Release:"), said("Codename:")))
     } else if let Some(id) = of_file("DISTRIB_ID") {
-        let (description, release) = (of_file("DISTRIB_DESCRIPTION"), of_file("DISTRIB_RELEASE"));
+        let description = of_file("DISTRIB_DESCRIPTION");
+        let release = of_file("DISTRIB_RELEASE");
         Some((id, description, release, of_file("DISTRIB_CODENAME")))
     } else {
         Release::read(host).filter(|release| release.id == "debian").map(|release| {

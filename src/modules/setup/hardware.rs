@@ -110,8 +110,10 @@ pub(super) fn memory(host: &HostTexts) -> Facts {
         line.and_then(|rest| rest.split_whitespace().next()?.parse().ok()).unwrap_or(0)
     };
     let megabytes = |name: &str| kilobytes(name) / 1024;
-    let (total, free) = (megabytes("MemTotal"), megabytes("MemFree"));
-    let (swap, swap_free) = (megabytes("SwapTotal"), megabytes("SwapFree"));
+    let total = megabytes("MemTotal");
+    let free = megabytes("MemFree");
+    let swap = megabytes("SwapTotal");
+    let swap_free = megabytes("SwapFree");
     let without_caches = (kilobytes("MemFree") + kilobytes("Cached") + kilobytes("Buffers")) / 1024;
     let memory = json!({
         "real": {"total": total, "used": total.saturating_sub(free), "free": free},

@@ -24,8 +24,12 @@ impl Space {
     fn read(line: &str) -> Option<(String, Self)> {
         let mut parts = line.splitn(7, ' ');
         let mut number = || parts.next()?.parse::<u64>().ok();
-        let (unit, block, blocks, free) = (number()?, number()?, number()?, number()?);
-        let (inodes, free_inodes) = (number()?, number()?);
+        let unit = number()?;
+        let block = number()?;
+        let blocks = number()?;
+        let free = number()?;
+        let inodes = number()?;
+        let free_inodes = number()?;
         Some((parts.next()?.to_owned(), Self { unit, block, blocks, free, inodes, free_inodes }))
     }
 

@@ -85,7 +85,8 @@ pub(super) fn python(host: &HostTexts) -> Facts {
         let digits = part.find(|c: char| !c.is_ascii_digit()).unwrap_or(part.len());
         part.split_at(digits)
     });
-    let (mut parts, mut rest) = ([0_u64; 3], "");
+    let mut parts = [0_u64; 3];
+    let mut rest = "";
     for (into, (number, behind)) in parts.iter_mut().zip(numbers) {
         *into = number.parse().unwrap_or_default();
         rest = behind;
@@ -172,7 +173,8 @@ pub(super) fn date_time(host: &HostTexts) -> Facts {
     // The `date` of BusyBox may not know nanoseconds.
     let nanoseconds = rest.first().filter(|text| text.len() == 9 && text.bytes().all(|b| b.is_ascii_digit()));
     let micro = nanoseconds.and_then(|text| text.get(..6)).unwrap_or("000000");
-    let (date, time) = (format!("{year}-{month}-{day}"), format!("{hour}:{minute}:{second}"));
+    let date = format!("{year}-{month}-{day}");
+    let time = format!("{hour}:{minute}:{second}");
     let short = format!("{year}{month}{day}T{hour}{minute}{second}");
     let utc = epoch.parse().ok().and_then(|epoch| jiff::Timestamp::from_second(epoch).ok());
     let utc = utc.map(|at| at.strftime("%Y-%m-%dT%H:%M:%S").to_string()).unwrap_or_default();

@@ -114,7 +114,8 @@ fn hardware_facts(host: &HostTexts) -> Facts {
 /// # Errors
 /// A word that names nothing, with the nearest known one.
 pub(super) fn chosen<'w>(words: impl IntoIterator<Item = &'w str>) -> Result<Vec<&'static Group>, String> {
-    let (mut wanted, mut unwanted) = (Vec::new(), Vec::new());
+    let mut wanted = Vec::new();
+    let mut unwanted = Vec::new();
     for word in words {
         let name = word.trim_start_matches('!');
         if !is_known(name) {

@@ -8,7 +8,8 @@ use super::texts::{Facts, HostTexts};
 pub(super) fn command_line(host: &HostTexts) -> Facts {
     let Some(text) = host.file("/proc/cmdline") else { return Facts::new() };
     let words = shlex::split(text).unwrap_or_else(|| text.split_whitespace().map(ToOwned::to_owned).collect());
-    let (mut last, mut all) = (Map::new(), Map::new());
+    let mut last = Map::new();
+    let mut all = Map::new();
     for word in words {
         let (name, value) = match word.split_once('=') {
             Some((name, value)) => (name.to_owned(), Value::from(value)),

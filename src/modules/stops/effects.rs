@@ -223,7 +223,8 @@ impl Effects {
         let Some(depth) = depth.checked_sub(1) else { return };
         let commands = split(text);
         for (at, words) in commands.iter().enumerate() {
-            let (mut plain, mut all) = (Vec::new(), words.iter().map(String::as_str));
+            let mut plain = Vec::new();
+            let mut all = words.iter().map(String::as_str);
             while let Some(word) = all.next() {
                 match word {
                     INTO => {

@@ -47,7 +47,8 @@ impl Allows {
     pub(crate) fn of(rule: &str) -> Self {
         let words: Vec<&str> = rule.split_whitespace().collect();
         let Some((program, rest)) = words.split_first() else { return Self::Nothing };
-        let (name, effects) = (file_name(program), Effects::of(rule));
+        let name = file_name(program);
+        let effects = Effects::of(rule);
         let is_free = rest.is_empty() || rest.iter().any(|word| word.contains(['*', '?', '^']));
         let plain = without_options(rest, OF_SYSTEMCTL);
         let reads = plain.first().is_some_and(|verb| READS.iter().any(|read| verb.starts_with(read)));

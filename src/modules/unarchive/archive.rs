@@ -72,7 +72,8 @@ impl Archive {
     pub(super) async fn local(path: &Path) -> Result<Self, Failure> {
         let owned = path.to_path_buf();
         let looked = tokio::task::spawn_blocking(move || -> std::io::Result<Self> {
-            let (mut file, mut first) = (std::fs::File::open(owned)?, Vec::new());
+            let mut file = std::fs::File::open(owned)?;
+            let mut first = Vec::new();
             file.by_ref().take(8).read_to_end(&mut first)?;
             let kind = Kind::of(&first);
             if kind != Kind::Zip {
@@ -153,7 +154,8 @@ fn texts(call: &Call<'_>, name: &str) -> Vec<String> {
 
 /// Whether `include` and `exclude` let the name through.
 pub(super) fn is_wanted(call: &Call<'_>, name: &str) -> bool {
-    let (include, exclude) = (texts(call, "include"), texts(call, "exclude"));
+    let include = texts(call, "include");
+    let exclude = texts(call, "exclude");
     let is = |pattern: &String| matches(pattern, name);
     if include.is_empty() { !exclude.iter().any(is) } else { include.iter().any(is) }
 }

@@ -55,7 +55,9 @@ pub(super) fn entries(mut directory: &[u8]) -> Option<Vec<Entry>> {
     let mut found = Vec::new();
     while u32_at(directory, 0) == Some(0x0201_4b50) {
         let length = |at| u16_at(directory, at).map(usize::from);
-        let (name, extra, comment) = (length(28)?, length(30)?, length(32)?);
+        let name = length(28)?;
+        let extra = length(30)?;
+        let comment = length(32)?;
         let text = String::from_utf8_lossy(directory.get(46..46 + name)?).into_owned();
         // The upper byte says which system made the entry: 3 is Unix.
         let unix = u16_at(directory, 4)? >> 8 == 3;
@@ -82,7 +84,8 @@ pub(super) fn entries(mut directory: &[u8]) -> Option<Vec<Entry>> {
 /// Returns the time in the field `UT`, if there is one.
 fn epoch(mut extra: &[u8]) -> Option<Time> {
     loop {
-        let (tag, size) = (u16_at(extra, 0)?, usize::from(u16_at(extra, 2)?));
+        let tag = u16_at(extra, 0)?;
+        let size = usize::from(u16_at(extra, 2)?);
         if tag == 0x5455 && extra.get(4)? & 1 == 1 {
             let time = i32::from_le_bytes(extra.get(5..9)?.try_into().ok()?);
             return Some(Time::Epoch(time.into()));
@@ -92,7 +95,9 @@ fn epoch(mut extra: &[u8]) -> Option<Time> {
 }
 
 fn dos(date: u16, time: u16) -> Time {
-    let (year, month, day) = (1980 + (date >> 9), (date >> 5) & 15, date & 31);
+    let year = 1980 + (date >> 9);
+    let month = (date >> 5) & 15;
+    let day = date & 31;
     Time::Local(format!("{year:04}{month:02}{day:02}{:02}{:02}{:02}", time >> 11, (time >> 5) & 63, (time & 31) * 2))
 }
 

@@ -184,7 +184,9 @@ impl<'c> Client<'c> {
         mut sink: Option<HttpSink<'_>>,
     ) -> Result<Answer, Failure> {
         let first = Target::from_url(url).map_err(|why| Failure::new(Fault::Failed, why))?;
-        let (mut target, mut redirected, mut authorized) = (first.clone(), 0, self.call.flag("force_basic_auth"));
+        let mut target = first.clone();
+        let mut redirected = 0;
+        let mut authorized = self.call.flag("force_basic_auth");
         loop {
             let known = target.may_know_secrets_of(&first);
             let login = self.login(&target).filter(|_| known);

@@ -39,7 +39,10 @@ impl Surroundings {
         let ran = probe.script_with("read proxies and authorities", ASK, &[wanted], options).await?;
         let mut parts = ran.stdout.splitn(5, |byte| *byte == 0);
         let mut text = || String::from_utf8_lossy(parts.next().unwrap_or_default()).trim().to_owned();
-        let (http, https, no_proxy, netrc) = (text(), text(), text(), text());
+        let http = text();
+        let https = text();
+        let no_proxy = text();
+        let netrc = text();
         let authorities = parts.next().unwrap_or_default().to_vec();
         Ok(Self { proxies: [http, https], no_proxy, netrc, authorities })
     }
@@ -60,7 +63,9 @@ impl Surroundings {
     pub(super) fn login(&self, target: &Target) -> Option<(String, String)> {
         let lines = self.netrc.lines().filter(|line| !line.trim_start().starts_with('#'));
         let mut words = lines.flat_map(str::split_whitespace);
-        let (mut applies, mut user, mut password) = (false, None, None);
+        let mut applies = false;
+        let mut user = None;
+        let mut password = None;
         while let Some(word) = words.next() {
             match word {
                 "machine" | "default" if applies => break,

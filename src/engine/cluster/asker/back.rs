@@ -88,7 +88,8 @@ impl Asker<'_> {
     }
 
     fn leave_down(&self, on: &OnHost, may_return: bool) {
-        let (by, task) = (self.by.to_owned(), self.task.to_owned());
+        let by = self.by.to_owned();
+        let task = self.task.to_owned();
         self.engine().members.mark_down(Down { on: on.clone(), by, task, may_return });
     }
 }

@@ -105,7 +105,8 @@ impl Asker<'_> {
     }
 
     async fn close_turn(&self, play: &str) -> Result<(), Halt> {
-        let (engine, members) = (self.engine(), &self.engine().members);
+        let engine = self.engine();
+        let members = &self.engine().members;
         let Some(on) = members.state().turn.clone() else { return Ok(()) };
         // The wait for the member, or the guard, reports a lost connection.
         let _ = gates::order(engine, &on, GateOrder::Shut).await;

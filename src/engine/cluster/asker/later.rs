@@ -46,7 +46,8 @@ impl Asker<'_> {
 
     /// Leaves alone what a task without the guard has left on the host.
     pub(crate) async fn ignore_left(&self, host: &str) -> Result<(), Failure> {
-        let (members, root) = (&self.engine().members, self.fleet.reach_once(host).await?.once());
+        let members = &self.engine().members;
+        let root = self.fleet.reach_once(host).await?.once();
         let before = members.state().later.get(host).cloned().unwrap_or_default();
         let coming = root.coming(None, &before.processes()).await?;
         members.ledger(host, |ledger| ledger.ignore_new(coming));
@@ -98,7 +99,8 @@ impl Asker<'_> {
 
     /// Asks once more where something was left, for at most this long, and reports all that is still to come. Fails if no gate holds some of it.
     pub(crate) async fn report_later(&self, longest: Duration) -> Result<(), Halt> {
-        let (engine, members) = (self.engine(), &self.engine().members);
+        let engine = self.engine();
+        let members = &self.engine().members;
         let mut hosts = members.state().later.clone();
         hosts.retain(|host, ledger| !ledger.to_come(host, true).is_empty());
         let mut each: Vec<BoxFuture<'_, Result<(), Failure>>> = Vec::new();

@@ -12,7 +12,8 @@ use super::Asker;
 impl Asker<'_> {
     /// Returns access to the host as root, or the refusal of sudo. sudo is asked once a play, since it logs each refusal.
     pub(crate) async fn root(&self, host: &str) -> Result<Result<Probe, Failure>, Failure> {
-        let (probe, members) = (self.fleet.reach(host).await?, &self.engine().members);
+        let probe = self.fleet.reach(host).await?;
+        let members = &self.engine().members;
         if probe.host().user().is_none() || self.acting().reach(host).await?.host().user() == Some("root") {
             return Ok(Ok(probe));
         }

@@ -75,7 +75,8 @@ impl Asker<'_> {
 
     /// Waits for what the run is doing to broken members, after the guard has said no. Returns whether the answer may be different now.
     pub(crate) async fn wait_for_mending(&self) -> bool {
-        let (members, started) = (&self.engine().members, Instant::now());
+        let members = &self.engine().members;
+        let started = Instant::now();
         let may_change = members.known().iter().any(|on| self.is_at_work(&on.host)) || !self.joined().is_empty();
         let mut broken = if may_change { self.broken().await } else { Vec::new() };
         broken.extend(members.state().may_start.iter().map(|on| on.host.clone()));
@@ -89,7 +90,8 @@ impl Asker<'_> {
         if has_waited || self.joined().iter().any(|host| broken.contains(host)) || !members.state().freed.is_empty() {
             return true;
         }
-        let (stopped, mut is_back) = (std::mem::take(&mut members.state().may_start), false);
+        let stopped = std::mem::take(&mut members.state().may_start);
+        let mut is_back = false;
         for on in &stopped {
             is_back |= matches!(self.back(on).await, Ok(After::Back));
         }

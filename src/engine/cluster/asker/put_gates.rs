@@ -19,7 +19,8 @@ const BACK: Duration = Duration::from_secs(600);
 impl Asker<'_> {
     /// Puts a gate before the stops of each of these members that runs, unless there is one.
     pub(crate) async fn put_gates(&self, on: &OnHost, root: &Probe) -> Result<(), Failure> {
-        let (engine, host) = (self.fleet.engine, &on.host);
+        let engine = self.fleet.engine;
+        let host = &on.host;
         let Some(permit) = &engine.permit else { return Ok(()) };
         let known = engine.members.gates_on(host);
         for unit in &on.units {

@@ -22,7 +22,8 @@ impl Asker<'_> {
     /// Lets the stops that waited at the last look pass, each with the guard's permission, and waits until their members are back. `is_over` says
     /// whether a member that is stopped will stay so. Returns whether there was a stop.
     pub(crate) async fn serve(&self, host: &str, is_over: &(dyn Fn() -> bool + Sync)) -> Result<bool, Failure> {
-        let (engine, members) = (self.engine(), &self.engine().members);
+        let engine = self.engine();
+        let members = &self.engine().members;
         if members.at_gates(host).is_empty() || members.state().serving.iter().any(|on| on == host) {
             return Ok(false);
         }
@@ -95,7 +96,9 @@ impl Asker<'_> {
 
     /// Waits until the stops that have permission have started. A lost connection is left to the wait for the member.
     pub(crate) async fn wait_until_passed(&self, on: &OnHost) {
-        let (engine, host, started) = (self.engine(), &on.host, Instant::now());
+        let engine = self.engine();
+        let host = &on.host;
+        let started = Instant::now();
         let passes =
             || engine.members.gates_on(host).iter().any(|(unit, gate)| on.units.contains(unit) && gate.last.passing);
         while gates::look(engine, host, false).await.is_ok() && passes() && started.elapsed() < self.boot_limit(host) {
@@ -113,7 +116,8 @@ impl Asker<'_> {
 
     /// Waits until the host answers with another boot ID than this one.
     pub(crate) async fn wait_for_boot(&self, host: &str, before: &str) -> Result<(), Failure> {
-        let (engine, started) = (self.engine(), Instant::now());
+        let engine = self.engine();
+        let started = Instant::now();
         engine.locks.expect_boot(host);
         loop {
             tokio::time::sleep(RECONNECT).await;
@@ -134,7 +138,8 @@ impl Asker<'_> {
 
     /// Keeps refused stops waiting. If they failed instead, their script would go on as if the member were down.
     async fn hold(&self, on: &OnHost, mut failure: Failure) -> Failure {
-        let (engine, host) = (self.engine(), &on.host);
+        let engine = self.engine();
+        let host = &on.host;
         if failure.result.contains_key(NOT_RUN) {
             // The task has run up to this stop.
             let fault = engine.members.goes_on().err().map_or(failure.fault, |halt| halt.fault);

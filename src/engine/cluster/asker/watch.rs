@@ -41,7 +41,8 @@ impl Asker<'_> {
     }
 
     async fn serve_during<T>(&self, rolls: bool, play: impl Future<Output = Result<T, Halt>>) -> Result<T, Halt> {
-        let (members, mut play) = (&self.engine().members, std::pin::pin!(play));
+        let members = &self.engine().members;
+        let mut play = std::pin::pin!(play);
         let mut serving: FuturesUnordered<BoxFuture<'_, ()>> = FuturesUnordered::new();
         let mut has_served = false;
         let end = loop {
@@ -82,7 +83,8 @@ impl Asker<'_> {
     /// Gives a stop its turn. A failure has ended the run's permissions, so the play stops with it.
     fn serve_other(&self, host: String) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            let (engine, started) = (self.engine(), Instant::now());
+            let engine = self.engine();
+            let started = Instant::now();
             let is_over =
                 || started.elapsed() > STOPPED || engine.stop_if_asked().is_err() || engine.members.goes_on().is_err();
             let asker = Asker { by: &host, ..*self };
@@ -99,7 +101,8 @@ impl Asker<'_> {
 
     /// Renews the lease of each gate. A host that does not answer must not delay the others.
     async fn renew_gates(&self) -> Infallible {
-        let (engine, mut asked) = (self.engine(), BTreeSet::new());
+        let engine = self.engine();
+        let mut asked = BTreeSet::new();
         let mut looks: FuturesUnordered<BoxFuture<'_, String>> = FuturesUnordered::new();
         let mut next = tokio::time::Instant::now() + RENEW;
         loop {

@@ -46,7 +46,8 @@ impl Members {
 
     /// Notes those of these members that have got no gate, since they are not running. The task that starts now may start them.
     pub(crate) fn note_stopped(&self, on: &OnHost) {
-        let (gates, mut stopped) = (self.gates_on(&on.host), on.clone());
+        let gates = self.gates_on(&on.host);
+        let mut stopped = on.clone();
         stopped.units.retain(|unit| !gates.iter().any(|(gated, _)| gated == unit));
         let mut state = self.state();
         if !stopped.units.is_empty() && !state.may_start.contains(&stopped) {

@@ -137,7 +137,8 @@ impl<'b> Batch<'b> {
             hosts.iter().for_each(|host| course.pass(host, Some(index)));
             return None;
         }
-        let (play, list) = (self.play, course.steps.list_at(at));
+        let play = self.play;
+        let list = course.steps.list_at(at);
         let handler = self.handlers.get(index).copied()?;
         let task = &handler.task;
         let chain = handler_chain(play, handler);
@@ -149,7 +150,8 @@ impl<'b> Batch<'b> {
 
     /// Ends a block: hosts that failed in it and were not rescued fail in the list around it.
     fn leave_block(&mut self, course: &mut Course<'b>, block: usize, here: &[String]) {
-        let (list, mut all) = (course.steps.list_around(block), None);
+        let list = course.steps.list_around(block);
+        let mut all = None;
         for host in here {
             match course.place(host).failing.remove(&block) {
                 None => course.pass(host, None),
@@ -166,7 +168,8 @@ impl<'b> Batch<'b> {
 
     /// Moves the hosts of a task on, by how it ended on them.
     pub(crate) fn move_on(&mut self, course: &mut Course<'b>, group: &Group<'b>, ends: &Ends) {
-        let (list, fatal) = (course.steps.list_at(group.at), ends.fatal.then(|| ends.fault.unwrap_or(Fault::Failed)));
+        let list = course.steps.list_at(group.at);
+        let fatal = ends.fatal.then(|| ends.fault.unwrap_or(Fault::Failed));
         for host in &group.hosts {
             if ends.failed.contains(host) {
                 course.place(host).own = ends.own.contains(host);

@@ -22,7 +22,8 @@ impl PreparedTask<'_> {
         let verdict = verdict.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))?;
         for (index, kind) in &verdict.loose {
             if let Some(condition) = conditions.get(*index) {
-                let (place, text) = (&condition.place, &condition.text);
+                let place = &condition.place;
+                let text = &condition.text;
                 self.engine.warn_once(format!("{place}: the condition `{text}` gives {kind}, not true or false"));
             }
         }
@@ -70,7 +71,9 @@ impl PreparedTask<'_> {
                 end.result.insert("attempts".to_owned(), Value::from(retries));
                 return failed(end, Fault::Failed);
             }
-            let (host, task, left) = (scope.host.to_owned(), self.name.clone(), retries + 1 - attempt);
+            let host = scope.host.to_owned();
+            let task = self.name.clone();
+            let left = retries + 1 - attempt;
             if let Err(halt) = self.engine.emit(Kind::Retry { host, task, attempt, left }) {
                 return TaskResult::from_answer(Err(halt.into()));
             }

@@ -48,7 +48,8 @@ impl PreparedTask<'_> {
                 end.result.insert(index_var.clone(), Value::from(index));
             }
             end.hidden = secret;
-            let (last, label) = (self.report_item(&scope, &end, item)?, end.status);
+            let last = self.report_item(&scope, &end, item)?;
+            let label = end.status;
             let enough = match self.is_enough(&scope, &end) {
                 Ok(enough) => enough,
                 Err(failure) => {

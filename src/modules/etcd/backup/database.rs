@@ -61,7 +61,8 @@ fn small(number: u64) -> Option<usize> {
 
 impl Page {
     fn read(bytes: &[u8]) -> Option<Self> {
-        let (kind, count) = (number(bytes, 8, 2)?, small(number(bytes, 10, 2)?)?);
+        let kind = number(bytes, 8, 2)?;
+        let count = small(number(bytes, 10, 2)?)?;
         let elements = (0..count).map(|n| HEADER + n * 16);
         if kind & BRANCH != 0 {
             return elements.map(|at| number(bytes, at + 8, 8)).collect::<Option<_>>().map(Self::Branch);
@@ -71,7 +72,9 @@ impl Page {
         }
         let element = |at: usize| {
             let [place, key, value] = [4, 8, 12].map(|field| number(bytes, at + field, 4).and_then(small));
-            let (place, key, value) = (at.checked_add(place?)?, key?, value?);
+            let place = at.checked_add(place?)?;
+            let key = key?;
+            let value = value?;
             Some((slice(bytes, place, key)?, slice(bytes, place.checked_add(key)?, value)?))
         };
         elements.map(element).collect::<Option<_>>().map(Self::Leaf)
@@ -86,7 +89,8 @@ fn revision(key: &[u8]) -> Option<u64> {
 /// Returns the key name in an entry (mvccpb.KeyValue, field 1); `None` for an entry without a name, which a restore uses to raise the revision.
 fn name(entry: &[u8]) -> Option<&[u8]> {
     let mut bytes = entry.strip_prefix(&[0x0A])?;
-    let (mut length, mut shift) = (0usize, 0u32);
+    let mut length = 0usize;
+    let mut shift = 0u32;
     loop {
         let (first, rest) = bytes.split_first()?;
         bytes = rest;
@@ -122,7 +126,8 @@ impl Database {
 
     fn page(&self, id: u64) -> io::Result<Page> {
         let read = |pages: u64| {
-            let (from, length) = (id.checked_mul(self.page)?, pages.checked_mul(self.page)?);
+            let from = id.checked_mul(self.page)?;
+            let length = pages.checked_mul(self.page)?;
             let mut bytes =
                 vec![0; small(length).filter(|_| from.checked_add(length).is_some_and(|end| end <= self.size))?];
             Some(self.file.read_exact_at(&mut bytes, from).map(|()| bytes))

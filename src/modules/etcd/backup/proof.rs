@@ -119,7 +119,8 @@ pub(crate) async fn open(
     live: Count,
     deadline: Duration,
 ) -> Result<Proof, Failure> {
-    let (unit, folder) = (scratch::unit(&scratch::name(call)), scratch.join("proof"));
+    let unit = scratch::unit(&scratch::name(call));
+    let folder = scratch.join("proof");
     let opened = begin(change, facts, archive, &folder, &unit, deadline).await;
     let counted = match opened {
         Ok(client) => wait_and_count(&client, change.probe(), &format!("{unit}.service"), deadline).await,
@@ -205,7 +206,8 @@ pub(crate) async fn wait(
     unit: &str,
     deadline: Duration,
 ) -> Result<VersionAnswer, Failure> {
-    let (begun, host) = (Instant::now(), probe.name());
+    let begun = Instant::now();
+    let host = probe.name();
     loop {
         let error = match client.version().await {
             Ok(answer) => match client.read().await {

@@ -113,7 +113,9 @@ pub(crate) async fn save(
     let endpoint = facts.tool_url();
     let (ca, cert, key) = facts.tool_tls();
     let text = |path: Option<&str>| path.filter(|_| endpoint.starts_with("https:")).unwrap_or_default().to_owned();
-    let (ca, cert, key) = (text(ca), text(cert), text(key));
+    let ca = text(ca);
+    let cert = text(cert);
+    let key = text(key);
     let args = [etcdctl.as_str(), file.as_str(), &endpoint, &ca, &cert, &key];
     let options = RunOptions { deadline: Some(deadline), ..RunOptions::default() };
     let login = facts.client.login().for_etcdctl().filter(|_| facts.client.has_auth());
@@ -162,7 +164,8 @@ impl Snapshot {
         scratch: &RemotePath,
         deadline: Duration,
     ) -> Result<Proof, Failure> {
-        let (unit, folder) = (scratch::unit(&scratch::name(call)), scratch.join("proof"));
+        let unit = scratch::unit(&scratch::name(call));
+        let folder = scratch.join("proof");
         let counted = match self.open(change, facts, &folder, &unit, deadline).await {
             Ok((client, url)) => self.counted(&client, &url, change, &format!("{unit}.service"), deadline).await,
             Err(failure) => Err(failure),
@@ -176,7 +179,8 @@ impl Snapshot {
             None => None,
         };
         let KeyCount(keys) = found;
-        let (host, revision) = (call.host, self.revision);
+        let host = call.host;
+        let revision = self.revision;
         if revision < self.live {
             let text = format!("the snapshot is at revision {revision}, but the member was already at {}", self.live);
             return Err(Failure::on(Fault::Failed, host, text));
@@ -219,7 +223,8 @@ impl Snapshot {
 
     /// Compares the copy's hash with that of the live member at the same revision.
     async fn compared(&self, call: &Call<'_>, facts: &Facts, found: KeyHash) -> Result<HashKv, Failure> {
-        let (host, revision) = (call.host, self.revision);
+        let host = call.host;
+        let revision = self.revision;
         let told = key_hash::of_member_by(facts, &self.etcdctl, &self.version, revision).await;
         let told = told.map_err(|error| Failure::on(Fault::Failed, host, format!("hash of its keys: {error}")))?;
         let live_same = match told {
@@ -247,8 +252,10 @@ impl Snapshot {
     ) -> Result<(Client, String), Failure> {
         let [client, peer] = proof::free_ports(change).await?;
         let seconds = (deadline.as_secs() * 2).to_string();
-        let (user, program) = (facts.state.user().unwrap_or_default(), facts.program.as_str());
-        let (file, tool) = (self.copy.path.as_str(), self.tool.as_str());
+        let user = facts.state.user().unwrap_or_default();
+        let program = facts.program.as_str();
+        let file = self.copy.path.as_str();
+        let tool = self.tool.as_str();
         let arch = unsupported_arch(&facts.machine).unwrap_or_default();
         let args = [file, folder.as_str(), tool, program, user, unit, &client, &peer, &seconds, arch];
         let options = RunOptions { deadline: Some(deadline), ..RunOptions::default() };

@@ -18,7 +18,9 @@ pub(crate) async fn tell(call: &Call<'_>, facts: &Facts) -> Result<(), Failure> 
     if names.is_empty() {
         return Ok(());
     }
-    let (host, unit, names) = (call.host, &facts.unit, names.join(", "));
+    let host = call.host;
+    let unit = &facts.unit;
+    let names = names.join(", ");
     let text =
         format!("{host}: systemd stops {names} with {unit}; those that were running are started again after {unit}");
     (call.say)(Kind::Warning { text })
@@ -32,7 +34,8 @@ pub(crate) fn tell_left_down(call: &Call<'_>, unit: &str, receipt: &Receipt) -> 
     if receipt.left_down.is_empty() {
         return Ok(());
     }
-    let (host, names) = (call.host, receipt.left_down.join(" "));
+    let host = call.host;
+    let names = receipt.left_down.join(" ");
     let text = format!(
         "{host}: stopped with {unit} and not started again: {names}; when {unit} is up, run `systemctl start {names}`"
     );

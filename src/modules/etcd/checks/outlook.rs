@@ -15,7 +15,8 @@ const OFF: SignedDuration = SignedDuration::from_secs(1);
 /// # Errors
 /// When the host does not answer.
 pub(crate) async fn say(call: &Call<'_>) -> Result<Timestamp, Failure> {
-    let (here, begun) = (Timestamp::now(), Instant::now());
+    let here = Timestamp::now();
+    let begun = Instant::now();
     let outlook = call.probe.outlook().await?;
     let took = SignedDuration::try_from(begun.elapsed()).unwrap_or(SignedDuration::MAX);
     let clock = outlook.clock;

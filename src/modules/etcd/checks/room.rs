@@ -49,7 +49,8 @@ pub(crate) async fn for_the_member(probe: &Probe, data: &Data) -> Result<(), Fai
 fn enough(dir: &RemotePath, space: &Space) -> Result<(), String> {
     let risk = "a member that cannot write its log exits, whichever version it runs";
     if space.free < SEGMENT {
-        let (free, needed) = (space.free >> 20, SEGMENT >> 20);
+        let free = space.free >> 20;
+        let needed = SEGMENT >> 20;
         return Err(format!("{dir} has {free} MiB free on {}, but its member needs {needed} MiB\n{risk}", space.mount));
     }
     Ok(())
@@ -71,7 +72,8 @@ pub(crate) async fn little_memory(probe: &Probe, data: &Data) -> Result<Option<S
     let mut kib = told.lines().map(|line| line.trim().parse::<u64>().ok());
     // A kernel older than 3.14 does not report the available memory.
     let (Some(Some(available)), Some(Some(largest))) = (kib.next(), kib.next()) else { return Ok(None) };
-    let (needed, host) = (largest.saturating_mul(3) / 2, probe.name());
+    let needed = largest.saturating_mul(3) / 2;
+    let host = probe.name();
     Ok((available < needed).then(|| {
         format!(
             "{host}: {} MiB of memory are available, but the etcd that proves its backup may need {} MiB; if memory runs out, \

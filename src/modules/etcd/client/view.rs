@@ -65,7 +65,9 @@ impl Client {
             self.get("/debug/vars"),
             self.read_v2(),
         );
-        let (members, stats, position) = (members?, stats?, position?);
+        let members = members?;
+        let stats = stats?;
+        let position = position?;
         let stats = etcd::self_stats(stats.status, &stats.body)?;
         let leader = if stats.leads { Some(stats.id) } else { stats.leader };
         Ok(MemberView {
@@ -88,7 +90,8 @@ impl Client {
     }
 
     async fn view_by_gateway(&self, version: VersionAnswer, prefix: &str) -> Result<MemberView, ClientError> {
-        let (empty, list) = (json!({}), json!({ "action": "GET" }));
+        let empty = json!({});
+        let list = json!({ "action": "GET" });
         let (status, members, alarms, vars, read, ready) = tokio::join!(
             self.question(prefix, "maintenance/status", &empty),
             // Not `linearizable`: each member's own list is needed for the comparison.
@@ -98,7 +101,9 @@ impl Client {
             self.read_v3(prefix),
             self.ready(&version.server),
         );
-        let (status, members, alarms) = (status?, members?, alarms?);
+        let status = status?;
+        let members = members?;
+        let alarms = alarms?;
         let status = etcd::member_status(&version.server, status.status, &status.body)?;
         let members = etcd::gateway_members(members.status, &members.body)?;
         let alarms = etcd::alarms(alarms.status, &alarms.body)?;

@@ -68,13 +68,15 @@ fn longest(takes: Option<Duration>) -> Duration {
 }
 
 async fn ended(probe: &Probe, unit: &str, say: Say<'_>) -> Result<(), Failure> {
-    let (begun, host) = (Instant::now(), probe.name());
+    let begun = Instant::now();
+    let host = probe.name();
     let mut patience = None;
     while probe.transaction_at_work(unit).await? {
         let longest = match patience {
             Some(longest) => longest,
             None => {
-                let (host, act) = (host.to_owned(), "etcd".to_owned());
+                let host = host.to_owned();
+                let act = "etcd".to_owned();
                 let text = "waiting for the transaction that an earlier run started".to_owned();
                 say(Kind::Progress { host, act, text, done: None, total: None })?;
                 *patience.insert(longest(probe.transaction_takes(unit).await?))

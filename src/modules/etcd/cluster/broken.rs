@@ -38,7 +38,8 @@ impl Broken {
         let broken = |trouble, why| Some(Self { host: host.to_owned(), trouble, why });
         let probe = fleet.probe(host).await.ok()?;
         let state = probe.unit(unit).await.ok().filter(|state| state.exists())?;
-        let (active, sub) = (state.active_state(), state.sub_state());
+        let active = state.active_state();
+        let sub = state.sub_state();
         if !state.is_up() && active != "active" {
             let why = format!("{unit} is not running: it is {active} ({sub})");
             return if probe.transaction_at_work(unit).await.ok()? { None } else { broken(Trouble::Stopped, why) };

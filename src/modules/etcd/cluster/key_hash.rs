@@ -100,7 +100,10 @@ async fn by_tool(client: &Client, endpoint: Endpoint<'_>, revision: u64) -> Resu
     let probe = login
         .map_or_else(|| probe.clone(), |login| Probe::new(probe.host().clone().with_variable("ETCDCTL_USER", &login)));
     let text = |path: Option<&str>| path.filter(|_| url.starts_with("https:")).unwrap_or_default().to_owned();
-    let (ca, cert, key, at) = (text(ca), text(cert), text(key), revision.to_string());
+    let ca = text(ca);
+    let cert = text(cert);
+    let key = text(key);
+    let at = revision.to_string();
     let args = [tool.as_str(), &url, &at, &ca, &cert, &key];
     let options = RunOptions { deadline: Some(DEADLINE), ..RunOptions::default() };
     let ran = probe.script_with("ask for the hash of all keys", ASK, &args, options).await;

@@ -132,7 +132,8 @@ async fn known(fleet: &dyn Fleet, unit: &str, host: &str) -> Option<Known> {
     if let Ok(facts) = Facts::gather(fleet, &probe, unit).await
         && let Ok(member) = facts.view().await
     {
-        let (members, leader) = (member.members.len(), member.leader.is_some());
+        let members = member.members.len();
+        let leader = member.leader.is_some();
         return Some(Known::Answers { host: host.to_owned(), members, leader });
     }
     let name = unit_on(fleet, &probe, unit).await.ok()?;

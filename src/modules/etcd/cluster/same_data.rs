@@ -76,7 +76,8 @@ enum Once {
 
 async fn once(survey: &Survey) -> Result<Once, Cause> {
     let view = survey.look_at_all().await;
-    let (mut revision, mut versions) = (u64::MAX, BTreeMap::new());
+    let mut revision = u64::MAX;
+    let mut versions = BTreeMap::new();
     for (host, told) in &view.hosts {
         let member = told.as_ref().map_err(|reason| Cause::on(host, reason))?;
         let version = member.version.server.clone();
@@ -118,7 +119,8 @@ async fn compare(
 ) -> Result<Once, Cause> {
     let asked = survey.facts.iter().map(|(host, facts)| ask(host, facts, versions.get(host), requested));
     let told: BTreeMap<String, Told> = join_all(asked).await.into_iter().collect::<Result<_, _>>()?;
-    let (mut hashes, mut unknown) = (BTreeMap::new(), None);
+    let mut hashes = BTreeMap::new();
+    let mut unknown = None;
     for (host, told) in told {
         match told {
             Told::Hash(hash) => drop(hashes.insert(host, Some(hash))),

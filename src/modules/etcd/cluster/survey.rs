@@ -55,7 +55,8 @@ impl Patience {
         if all_serve {
             self.all_served = now;
         }
-        let (whole, since) = (now - self.begun, now - self.all_served);
+        let whole = now - self.begun;
+        let since = now - self.all_served;
         whole > PATIENCE_WHILE_ALL_SERVE || since > PATIENCE || (!may_pass && whole > PATIENCE)
     }
 }
@@ -72,7 +73,8 @@ pub(crate) fn fault_by_quorum(sound: usize, voters: usize) -> Fault {
 
 /// Returns what a "no" after this look means for the operator. A member is not called down if another one answered in its place.
 pub(crate) fn fault_of(view: &ClusterView) -> Fault {
-    let (sound, all) = (serving(view), view.hosts.len());
+    let sound = serving(view);
+    let all = view.hosts.len();
     match fault_by_quorum(sound, all) {
         Fault::MemberDown if sound + view.misled.len() == all => Fault::Failed,
         fault => fault,
@@ -144,7 +146,8 @@ impl Look {
 
 /// Adjusts the fault while the run has not stopped anything: members that could not be queried are assumed to serve as before.
 fn before_a_stop(view: &ClusterView, not_asked: usize, fault: Fault) -> Fault {
-    let (may_serve, all) = (serving(view) + view.misled.len() + not_asked, view.hosts.len());
+    let may_serve = serving(view) + view.misled.len() + not_asked;
+    let all = view.hosts.len();
     match fault {
         Fault::MemberDown | Fault::QuorumLost if not_asked > 0 => match fault {
             _ if may_serve < etcd::quorum(all) => Fault::QuorumLost,

@@ -93,7 +93,8 @@ async fn next(request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
         return Err(Failure::new(Fault::Bug, "the guard was called without a host"));
     };
     let past = accepted_alarm(request.fleet.var(&first.host, "etcd_accept_alarm").as_ref())?;
-    let (mut patience, mut said) = (Patience::new(), String::new());
+    let mut patience = Patience::new();
+    let mut said = String::new();
     loop {
         let around = match unless_stopped(request.fleet, &said, Around::of(request, &first.host)).await? {
             Ok(around) => around,
@@ -150,7 +151,8 @@ async fn next(request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
         let text = reason.to_string();
         if said != text {
             said.clone_from(&text);
-            let (host, act) = (host.to_owned(), "guard".to_owned());
+            let host = host.to_owned();
+            let act = "guard".to_owned();
             (request.say)(Kind::Progress { host, act, text, done: None, total: None })?;
         }
         let is_over = patience.is_over(&view, reason.may_pass());
@@ -188,7 +190,9 @@ pub(crate) async fn back(
     unit: &str,
     mut limit: Option<Duration>,
 ) -> Result<After, Failure> {
-    let (begun, mut starts, mending) = (Instant::now(), None, request.fleet.kept().of::<Mending>());
+    let begun = Instant::now();
+    let mut starts = None;
+    let mending = request.fleet.kept().of::<Mending>();
     let (mut wait, mut why): (Option<(u32, CatchUp, Survey)>, String) = (None, "it does not answer".to_owned());
     loop {
         let asked = async {
@@ -289,7 +293,8 @@ async fn conditions(request: &PermissionRequest<'_>) -> Vec<Condition> {
     while let Some(on) = left.first().copied() {
         left.remove(0);
         let Ok(around) = Around::among(&all, &on.host).await else { continue };
-        let (members, cluster) = (around.entries.len().max(around.survey.facts.len()), format!("{:x}", around.id));
+        let members = around.entries.len().max(around.survey.facts.len());
+        let cluster = format!("{:x}", around.id);
         let Look { view, lost, .. } = around.survey.reached().await;
         let out = view.hosts.iter().filter_map(|(host, told)| Some((host.clone(), outage(told)?))).collect();
         left.retain(|on| !view.hosts.contains_key(&on.host));

@@ -81,7 +81,8 @@ fn alone(on: &OnHost, failure: &Failure, may_stop: Option<String>) -> Cluster {
     let health = Err(failure.cause.summary().to_string());
     let may_stop =
         may_stop.ok_or_else(|| if not_asked { "it cannot be asked" } else { "it is not serving" }.to_owned());
-    let (host, unit) = (on.host.clone(), on.units.join(", "));
+    let host = on.host.clone();
+    let unit = on.units.join(", ");
     let member = Member { host, unit, health, leads: None, may_stop, not_asked };
     Cluster { name: "etcd, unknown cluster".to_owned(), members: vec![member], problem: None }
 }

@@ -26,5 +26,5 @@ pub(super) async fn of(fleet: &dyn Fleet, host: &str, unit: &str) -> Option<Gate
     if (version.major, version.minor) == (2, 0) {
         return Some(GateRule::by_the_clock(place, members.len(), Duration::from_secs(180)));
     }
-    Some(GateRule { apart: APART, ports, dials: true, ..GateRule::by_the_clock(place, members.len(), STEADY) })
+    Some(GateRule::by_the_clock(place, members.len(), STEADY).dialling(ports, APART))
 }

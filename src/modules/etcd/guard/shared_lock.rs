@@ -40,7 +40,9 @@ pub(super) async fn take(
     missing: &[String],
 ) -> Result<Option<String>, Failure> {
     let held = request.fleet.kept().of::<Held>();
-    let (started, mut answered, mut said) = (Instant::now(), Instant::now(), false);
+    let started = Instant::now();
+    let mut answered = Instant::now();
+    let mut said = false;
     let other = format!("another run is stopping a member, and holds the key {KEY}");
     for client in clients.iter().cycle() {
         let mut all = held.clients.lock().await;
@@ -53,7 +55,8 @@ pub(super) async fn take(
             Ok(false) => {
                 answered = Instant::now();
                 if !std::mem::replace(&mut said, true) {
-                    let (host, act) = (client.host().to_owned(), "guard".to_owned());
+                    let host = client.host().to_owned();
+                    let act = "guard".to_owned();
                     (request.say)(Kind::Progress { host, act, text: other.clone(), done: None, total: None })?;
                 }
             }

@@ -28,7 +28,8 @@ pub(crate) async fn hold(
     there: Timestamp,
     way: Option<FromTo<'_>>,
 ) -> Result<Vec<String>, Failure> {
-    let (now, mut soon) = (Timestamp::now(), Vec::new());
+    let now = Timestamp::now();
+    let mut soon = Vec::new();
     // One file often serves clients and peers: report it once, under its first option.
     let mut files: BTreeMap<RemotePath, Vec<&str>> = BTreeMap::new();
     for (option, path) in facts.flags.certificate_files() {
@@ -82,12 +83,14 @@ pub(crate) struct Ends {
 impl Ends {
     /// Returns a warning if the file cannot be used, or only for this many days more.
     pub(crate) fn within(&self, days: i64, now: Timestamp) -> Option<String> {
-        let (file, option) = (&self.file, self.options.first().copied().unwrap_or_default());
+        let file = &self.file;
+        let option = self.options.first().copied().unwrap_or_default();
         let Some(ends) = self.ends else {
             return self.problem.as_ref().map(|problem| format!("{option}: {file}: {problem}"));
         };
         let left = (ends.as_second() - now.as_second()).div_euclid(24 * 60 * 60);
-        let (subject, day) = (self.subject.as_deref().unwrap_or_default(), ends.strftime("%F"));
+        let subject = self.subject.as_deref().unwrap_or_default();
+        let day = ends.strftime("%F");
         match left {
             ..0 => Some(format!("{option}: {file}: the certificate of {subject} expired on {day}")),
             left if left < days => {
@@ -151,7 +154,8 @@ pub(crate) fn path_of(facts: &Facts, path: &str) -> Option<RemotePath> {
 /// because the file may contain the old one beside the new one.
 fn judge(option: &str, found: &[Certificate], now: Timestamp) -> Result<Vec<String>, String> {
     let authorities = option.contains("ca-file");
-    let (mut out, mut said) = (Vec::new(), Vec::new());
+    let mut out = Vec::new();
+    let mut said = Vec::new();
     for certificate in found {
         let (subject, day) = (&certificate.subject, |moment: Timestamp| moment.strftime("%F").to_string());
         match certificate.at(now) {

@@ -66,7 +66,8 @@ fn of_entry(text: &str, entry: &Entry, prefix: Option<&'static str>) -> Option<K
         _ => (scalar(&entry.value)?, Shape::Text),
     };
     let place = |node: &crate::inventory::Place| node.start..node.end;
-    let (key_at, value_at) = (place(&entry.key_place), place(&entry.value.place));
+    let key_at = place(&entry.key_place);
+    let value_at = place(&entry.value.place);
     Some(KeyPlace { key: Key { name, value, shape }, prefix, key_at, value_at })
 }
 

@@ -106,7 +106,8 @@ impl Facts {
             return Err(not_asked(refused(&host, what)));
         }
         let Some((main, process)) = state.main_pid().zip(process) else {
-            let (active, sub) = (state.active_state(), state.sub_state());
+            let active = state.active_state();
+            let sub = state.sub_state();
             let mut what = format!("{unit} has no running process: it is {active} ({sub})");
             if probe.transaction_at_work(&unit).await? {
                 let transaction = Transaction::runs_as(&unit);
@@ -210,7 +211,8 @@ impl Facts {
         };
         let is_accepted = |pem: &[u8]| Tls::takes_client(&ca_pem, pem) && flags.rejects(Side::Clients, pem).is_none();
         // The gateway shows the member's own certificate. A port for HTTP alone has no gRPC.
-        let (is_rejected, has_grpc) = (!is_accepted(&own_pem), flags.http_urls() == flags.listen_client_urls());
+        let is_rejected = !is_accepted(&own_pem);
+        let has_grpc = flags.http_urls() == flags.listen_client_urls();
         let needs_grpc = |shown: &[u8]| {
             has_grpc && (!flags.allowed_names(Side::Clients).is_empty() || (is_rejected && is_accepted(shown)))
         };

@@ -86,7 +86,9 @@ impl Installed {
 
     /// Returns the swap back to `old`; `new` is the SHA-256 of the program that replaced it.
     pub(crate) fn swap_back(&self, old: &Version, new: &str) -> Swap {
-        let (target, kept, want) = (self.target.clone(), self.staged.clone(), self.running.clone());
+        let target = self.target.clone();
+        let kept = self.staged.clone();
+        let want = self.running.clone();
         // No copy is kept of a link: it gets its old text back, by which it led to the old program.
         let Some(text) = self.standing.strip_prefix("link:") else {
             return Swap {

@@ -137,7 +137,8 @@ impl Issued {
                 sign::sign(&authority, &signs, subject, Timestamp::now()).map_err(|what| wrong(&signer, what))?
             }
         };
-        let (host, act) = (call.host.to_owned(), format!("issue {}", path.display()));
+        let host = call.host.to_owned();
+        let act = format!("issue {}", path.display());
         // What is checked first may still be refused.
         if call.change.is_some() && call.text("phase") != Some("check") {
             (call.say)(Kind::ActBegins { host, act })?;

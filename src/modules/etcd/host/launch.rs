@@ -184,7 +184,8 @@ pub(crate) async fn newer<'f>(
 
 /// Returns the scripts that a line of shell code reads: after `.` or `source`, or after a shell and its options.
 fn scripts(line: &str) -> Vec<RemotePath> {
-    let (mut found, mut reads) = (Vec::new(), false);
+    let mut found = Vec::new();
+    let mut reads = false;
     for word in line.split_whitespace().take_while(|word| !word.starts_with('#')) {
         let word = word.trim_matches([';', '"', '\'', '(', ')', '&']);
         let is_option = word.starts_with('-') && !word.contains('c');

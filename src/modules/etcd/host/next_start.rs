@@ -108,7 +108,8 @@ pub(crate) fn stays_there(facts: &Facts, next: &Flags) -> Result<(), String> {
 /// Checks that the options that identify the member are those of the running process.
 pub(crate) fn same_options(unit: &str, now: &Flags, next: &Flags, options: &[&str]) -> Result<(), String> {
     for &option in options {
-        let (now, then) = (now.get(option), next.get(option));
+        let now = now.get(option);
+        let then = next.get(option);
         if now.unwrap_or_default().trim_end_matches('/') != then.unwrap_or_default().trim_end_matches('/') {
             let show = |value: Option<&str>| value.map_or_else(|| "not set".to_owned(), |v| format!("`{v}`"));
             return Err(format!(

@@ -40,7 +40,9 @@ pub(crate) fn remember(fleet: &dyn Fleet, host: &str, unit: &str) {
 /// A task that names its own host's unit means each host's own: `etcd_unit`, else etcd.service, else the only unit that runs etcd. Any other name, such as
 /// that of a second cluster, is the same on all hosts.
 pub(crate) async fn unit_on(fleet: &dyn Fleet, probe: &Probe, given: &str) -> Result<String, Failure> {
-    let (host, given, found) = (probe.name(), unit_name(given), fleet.kept().of::<Found>());
+    let host = probe.name();
+    let given = unit_name(given);
+    let found = fleet.kept().of::<Found>();
     let found_on = |host: &str| found.0.lock().get(host).cloned();
     let is_own = |host: &str| named(fleet, host) == given || found_on(host).as_ref() == Some(&given);
     if !is_own(host) && !fleet.hosts().iter().any(|other| is_own(other)) {

@@ -68,7 +68,8 @@ impl Roll<'_> {
             return;
         }
         look.sent = peers::sent_by_now(&look.survey, &host, &self.to).await;
-        let (args, ended) = (call.args, Instant::now());
+        let args = call.args;
+        let ended = Instant::now();
         *self.call.fleet.kept().of::<Ahead>().0.lock() = Some(Taken { host, args, ended, look });
     }
 

@@ -75,7 +75,10 @@ impl Roll<'_> {
 
     /// The failure when the gate stays closed for a reason that is not this member's.
     fn not_its_doing(&self, waited: &Failure, view: &ClusterView) -> Failure {
-        let (host, to, of, sound) = (self.host(), &self.to, view.hosts.len(), serving(view));
+        let host = self.host();
+        let to = &self.to;
+        let of = view.hosts.len();
+        let sound = serving(view);
         let text = format!(
             "{host} runs {to}, but it is not the cause; it was left running, and no later member is touched\n\
              {sound} of {of} members answer reads through raft"
@@ -100,7 +103,8 @@ impl Roll<'_> {
 
     /// The failure when the new binary serves on its own host, but the gate could not be checked because a host is unreachable: the new binary stays.
     fn not_seen(&self, why: &str, lost: &Failure) -> Failure {
-        let (host, to) = (self.host(), &self.to);
+        let host = self.host();
+        let to = &self.to;
         let text = format!(
             "{to} runs and serves on its own host, but it is unknown whether it has caught up: {why}\n{}\n\
              it was left running; no other member is touched; bring the unreachable host back, then run again",
@@ -118,7 +122,8 @@ impl Roll<'_> {
             found => found?,
         };
         if found != self.want {
-            let (host, want) = (self.host(), &self.want);
+            let host = self.host();
+            let want = &self.want;
             let text = format!(
                 "the member is healthy, but its process runs a different file\nexpected {want}\nfound    {found}"
             );
@@ -148,7 +153,9 @@ impl Roll<'_> {
         if is_lost(&failure) {
             return Err(self.not_looked_at(failure));
         }
-        let (host, to, why) = (self.host(), &self.to, &failure.msg);
+        let host = self.host();
+        let to = &self.to;
+        let why = &failure.msg;
         let text = format!(
             "the member had caught up on {to}, but then: {why}\n\
              it was left running, and no later member is touched; find out what changes {unit} during the transaction, fix that, then run the playbook again"
@@ -196,7 +203,10 @@ impl Roll<'_> {
         if failure.fault != Fault::Unreachable {
             return failure;
         }
-        let (host, to, why, steps) = (self.host(), &self.to, &failure.msg, self.steps());
+        let host = self.host();
+        let to = &self.to;
+        let why = &failure.msg;
+        let steps = self.steps();
         let text = format!(
             "{steps} has finished and the member serves, but quorate could not check that its process runs {to}: {why}\n\
              it was left running; no other member is touched; when {host} is reachable again, run the playbook again"
@@ -327,7 +337,9 @@ impl Roll<'_> {
         if self.facts_of_others().all(Facts::in_the_clear) {
             return detail.to_owned();
         }
-        let (old, target, to) = (self.place.kept(&self.from), &self.place.target, &self.to);
+        let old = self.place.kept(&self.from);
+        let target = &self.place.target;
+        let to = &self.to;
         format!(
             "{detail}\nthe other members use TLS, so the host cannot query them and does not roll the last member back by itself\n\
              while `quorate etcd status` shows the cluster version below {}.{}, {old} may be restored to {target} by hand",

@@ -64,7 +64,12 @@ impl Look {
             see(&call.probe, &facts),
             is_read(&call.probe, &facts.unit, &facts.state),
         );
-        let (view, binary, place, tools, times, stop) = (view?, binary?, place?, tools?, times?, stop?);
+        let view = view?;
+        let binary = binary?;
+        let place = place?;
+        let tools = tools?;
+        let times = times?;
+        let stop = stop?;
         // What the unit starts may have changed since the preflight checks. The old files are judged too: a rollback returns to them.
         start_known.and(read)?;
         preflight::by_order(call.host, &facts.unit, &facts.state)?;

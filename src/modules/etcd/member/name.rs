@@ -15,7 +15,8 @@ impl Names {
     /// Returns this name or, if it is taken, the name with a number appended.
     fn give(&self, name: &str) -> String {
         let mut given = self.0.lock();
-        let (mut new, mut number) = (name.to_owned(), 1);
+        let mut new = name.to_owned();
+        let mut number = 1;
         while !given.insert(new.clone()) {
             number += 1;
             new = format!("{name}-{number}");

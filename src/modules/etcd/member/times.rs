@@ -49,7 +49,8 @@ impl Times {
     /// # Errors
     /// When an argument is not a number of seconds, or the host does not report the size of the data.
     pub(crate) async fn of(call: &Call<'_>, facts: &Facts) -> Result<Self, Failure> {
-        let (start, gate) = (seconds(call, "start_timeout")?, seconds(call, "catch_up_timeout")?);
+        let start = seconds(call, "start_timeout")?;
+        let gate = seconds(call, "catch_up_timeout")?;
         let size = facts.data.size(&call.probe).await?;
         Self::foresee(call, facts, size)?;
         Ok(Self::by(size, start, gate))
@@ -102,7 +103,9 @@ fn short_limit(unit: &str, state: &UnitState, size: u64) -> Option<String> {
     if matches!(state.kind(), "" | "simple" | "exec" | "idle") || load <= limit {
         return None;
     }
-    let (limit, load, size) = (limit.as_secs(), load.as_secs(), size >> 20);
+    let limit = limit.as_secs();
+    let load = load.as_secs();
+    let size = size >> 20;
     Some(format!(
         "systemd kills {unit} when it is not ready after {limit} s, and {size} MiB of data may take {load} s to load\n\
          quorate extends the limit for its own starts; for starts after a reboot, set TimeoutStartSec={} in the unit's files",

@@ -152,7 +152,8 @@ fn advertised(facts: &Facts) -> Serve {
         }
         // This member cannot be queried without TLS; a member that cannot be queried counts as "the rollback is closed".
         None => {
-            let (address, name) = ("127.0.0.1".to_owned(), "nobody".to_owned());
+            let address = "127.0.0.1".to_owned();
+            let name = "nobody".to_owned();
             Serve { address, port: 1, name, path: Some("/version".to_owned()) }
         }
     }

@@ -38,13 +38,15 @@ pub(super) struct Watched {
 
 fn say(call: &Call<'_>, text: &str, counted: Option<(u64, u64)>) -> Result<(), Failure> {
     let (done, total) = counted.unzip();
-    let (host, act) = (call.host.to_owned(), "member".to_owned());
+    let host = call.host.to_owned();
+    let act = "member".to_owned();
     (call.say)(Kind::Progress { host, act, text: text.to_owned(), done, total })
 }
 
 /// Reports progress of the connection, as an act of its own: a reader that drops frequent messages of one act still shows this at once.
 fn say_of_link(call: &Call<'_>, text: &str) -> Result<(), Failure> {
-    let (host, act) = (call.host.to_owned(), "link".to_owned());
+    let host = call.host.to_owned();
+    let act = "link".to_owned();
     (call.say)(Kind::Progress { host, act, text: text.to_owned(), done: None, total: None })
 }
 
@@ -97,7 +99,8 @@ pub(crate) async fn catch_up(
 /// log.
 pub(crate) async fn at_end(wait: &mut CatchUp, survey: &Survey, view: &ClusterView, now: Duration) -> Result<(), Lag> {
     wait.look(view, now)?;
-    let (host, facts) = (wait.host(), survey.facts.get(wait.host()));
+    let host = wait.host();
+    let facts = survey.facts.get(wait.host());
     match (view.hosts.get(host), facts) {
         (Some(Ok(member)), Some(Ok(facts))) if etcd::api(&member.version) == Api::V2 => {
             wait.healthy(facts.client.health().await.map_err(|error| error.to_string()))
@@ -161,7 +164,8 @@ impl Roll<'_> {
 
     /// Whether the transaction is on the host; retries for as long as a lost connection may take to come back.
     async fn may_have_begun(&self, name: &str) -> bool {
-        let (begun, mut absent) = (Instant::now(), 0);
+        let begun = Instant::now();
+        let mut absent = 0;
         loop {
             match self.state(name).await {
                 // An order that is still on its way is not there at the first look.
@@ -198,7 +202,8 @@ impl Roll<'_> {
     where
         F: Future<Output = Result<T, Failure>>,
     {
-        let (begun, mut said) = (Instant::now(), false);
+        let begun = Instant::now();
+        let mut said = false;
         loop {
             let asked = async { ask(self.probe().await?).await }.await;
             match asked {
@@ -336,8 +341,10 @@ impl Roll<'_> {
 
     /// The failure when the transaction was cut off. It is no longer running, so waiting would reveal nothing more.
     fn cut_off(&self) -> Failure {
-        let (host, unit, target, transaction) =
-            (self.call.host, &self.facts.unit, &self.place.target, Transaction::runs_as(&self.facts.unit));
+        let host = self.call.host;
+        let unit = &self.facts.unit;
+        let target = &self.place.target;
+        let transaction = Transaction::runs_as(&self.facts.unit);
         let steps = self.steps();
         let which = if self.only_restarted { "" } else { ", old or new" };
         let text = format!(
@@ -349,7 +356,8 @@ impl Roll<'_> {
     }
 
     fn unknown(&self, why: &str) -> Failure {
-        let (host, steps) = (self.call.host, self.steps());
+        let host = self.call.host;
+        let steps = self.steps();
         let with = if self.only_restarted { "" } else { ", with the new binary or the old one" };
         let text = format!(
             "the outcome of {steps} is unknown: {why}\n\

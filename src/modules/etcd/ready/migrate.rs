@@ -46,7 +46,9 @@ impl<'c> Migration<'c> {
             let taken = each(keys.iter().map(|key| self.taken(key)).collect()).await?;
             let taken: Vec<&str> = taken.into_iter().flatten().collect();
             if !taken.is_empty() {
-                let (count, of, names) = (taken.len(), keys.len(), etcd::first_names(taken.iter().copied()));
+                let count = taken.len();
+                let of = keys.len();
+                let names = etcd::first_names(taken.iter().copied());
                 return Err(format!(
                     "the v3 store has other values under {count} of {of} names of the v2 store ({names}): move or delete the keys of one store first; nothing was moved"
                 ));

@@ -25,7 +25,8 @@ use crate::remote::UnitAction;
 
 /// Restarts the member if it is broken; in the phase `check`, only checks its next start. Returns `None` for any other member.
 pub(super) async fn if_broken(call: &Call<'_>, unit: &str) -> Result<Option<Outcome>, Failure> {
-    let (host, only_checks) = (call.host, call.text("phase") == Some("check"));
+    let host = call.host;
+    let only_checks = call.text("phase") == Some("check");
     if !only_checks && !call.fleet.kept().of::<Mending>().0.lock().contains(host) {
         return Ok(None);
     }
@@ -69,7 +70,9 @@ fn is_etcd(word: &str) -> bool {
 
 /// Checks that the unit would start a member of this cluster on its own data, with options that its program takes.
 async fn same_member(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<Outcome, Failure> {
-    let (host, probe, seen) = (call.host, &call.probe, Seen::default());
+    let host = call.host;
+    let probe = &call.probe;
+    let seen = Seen::default();
     let state = probe.unit(unit).await?;
     by_order(host, unit, &state)?;
     is_read(probe, unit, &state).await?;
@@ -96,7 +99,8 @@ async fn same_member(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<Out
         Fault::Refused => failure.with_next(advice),
         _ => failure,
     })?;
-    let (own, mut versions) = (&data.identity, Vec::<Version>::new());
+    let own = &data.identity;
+    let mut versions = Vec::<Version>::new();
     for facts in survey.facts.values().flatten() {
         let (members, runs) = tokio::join!(facts.client.members(), facts.client.version());
         let is_listed = members.map_or(true, |members| members.iter().any(|entry| entry.id == own.member));
@@ -128,7 +132,8 @@ async fn same_member(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<Out
 /// Waits until the member serves, unless it cannot before more members have been started.
 async fn wait(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<(), Failure> {
     let started = call.fleet.kept().of::<Mending>().0.lock().clone();
-    let (mut known, mut running) = (vec![OnHost { host: call.host.to_owned(), units: vec![unit.to_owned()] }], 1);
+    let mut known = vec![OnHost { host: call.host.to_owned(), units: vec![unit.to_owned()] }];
+    let mut running = 1;
     for (host, facts) in survey.facts.iter().filter(|(host, _)| *host != call.host) {
         let unit = unit_on(call.fleet, &call.fleet.probe(host).await?, unit).await?;
         let answers = match facts {

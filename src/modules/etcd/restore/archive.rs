@@ -103,7 +103,9 @@ impl Backup {
             proof: Proof { opened_by: String::new(), keys, live_keys: None, index, live_index: index, hash_kv: None },
             v2: None,
         };
-        let (tar, unpacked, v2) = (path.to_owned(), sums.size, V2Store::default());
+        let tar = path.to_owned();
+        let unpacked = sums.size;
+        let v2 = V2Store::default();
         Ok(Self { tar, manifest, version, unpacked, v2, last_entry, is_plain: true })
     }
 
@@ -130,7 +132,8 @@ impl Backup {
         let (_, found) = digest(&tar)?;
         let found = hex(&found);
         if found != manifest.sha256 {
-            let (path, want) = (tar.display(), &manifest.sha256);
+            let path = tar.display();
+            let want = &manifest.sha256;
             let text = format!(
                 "{path}: not the file that was backed up\nexpected {want} (manifest.json)\nfound    {found}\n\
                  nothing was changed; take another backup"
@@ -194,8 +197,10 @@ impl Sums {
     fn of(path: &Path) -> std::io::Result<Self> {
         let mut file = File::open(path)?;
         let size = file.metadata()?.len();
-        let (mut sum, mut end) = (Sha256::new(), Vec::new());
-        let (mut buffer, mut before) = (vec![0; 256 * 1024], (&mut file).take(size.saturating_sub(32)));
+        let mut sum = Sha256::new();
+        let mut end = Vec::new();
+        let mut buffer = vec![0; 256 * 1024];
+        let mut before = (&mut file).take(size.saturating_sub(32));
         loop {
             let count = before.read(&mut buffer)?;
             let Some(bytes) = buffer.get(..count).filter(|bytes| !bytes.is_empty()) else { break };
@@ -212,7 +217,8 @@ impl Sums {
 fn content(tar: &Path) -> Result<u64, Failure> {
     let fault = |error: std::io::Error| input(tar, format!("not a valid archive: {error}"));
     let mut archive = tar::Archive::new(File::open(tar).map_err(fault)?);
-    let (mut size, mut logs) = (0u64, 0);
+    let mut size = 0u64;
+    let mut logs = 0;
     for entry in archive.entries().map_err(fault)? {
         let entry = entry.map_err(fault)?;
         let path = entry.path().map_err(fault)?.into_owned();

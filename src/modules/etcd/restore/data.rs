@@ -82,7 +82,8 @@ impl Restore<'_> {
     /// Checks that there is room for the archive and its content, and for a segment of 64 MiB of the log.
     pub(super) async fn room(&self, stopped: &Stopped, first: bool) -> Result<(), Failure> {
         let segment = 64u64 << 20;
-        let (data, archive) = (self.backup.unpacked.saturating_add(segment), self.backup.manifest.size);
+        let data = self.backup.unpacked.saturating_add(segment);
+        let archive = self.backup.manifest.size;
         let on_data = room::at(&self.call.probe, &stopped.data_dir).await?;
         let on_scratch = room::at(&self.call.probe, &RemotePath::root().join(FOLDER)).await?;
         let same = on_data.mount == on_scratch.mount;
@@ -108,7 +109,8 @@ impl Restore<'_> {
         }
         for (space, needed) in wanted {
             if space.free < needed {
-                let (free, needed) = (space.free >> 20, needed >> 20);
+                let free = space.free >> 20;
+                let needed = needed >> 20;
                 let what = format!("{} has {free} MiB free, but the restore needs {needed} MiB", space.mount);
                 return Err(refused(self.host(), what));
             }
@@ -146,7 +148,8 @@ impl Restore<'_> {
         place: Directory,
         suffix: &str,
     ) -> Result<String, Failure> {
-        let (dir, mount) = (&stopped.data_dir, if place == Directory::Mount { "yes" } else { "no" });
+        let dir = &stopped.data_dir;
+        let mount = if place == Directory::Mount { "yes" } else { "no" };
         let to = match stopped.place {
             Directory::Mount => format!("{dir}/member{suffix}-wal"),
             Directory::None | Directory::Folder => format!("{dir}{suffix}-wal"),

@@ -42,7 +42,8 @@ impl Restore<'_> {
         self.own_start(change, stopped).await?;
         let facts = self.serves(&stopped.unit, 1, 0, "the restored member").await?;
         let view = facts.view().await?;
-        let (id, cluster) = (view.id, view.cluster);
+        let id = view.id;
+        let cluster = view.cluster;
         let urls = view.members.iter().find(|member| member.id == id).map(|member| member.peer_urls.clone());
         if sorted(urls.clone().unwrap_or_default()) != sorted(stopped.peer_urls()) {
             let found = urls.unwrap_or_default().join(",");
@@ -51,7 +52,8 @@ impl Restore<'_> {
                 format!("its peer URL is `{found}`, not `{}`", stopped.peer_urls().join(",")),
             ));
         }
-        let (run, cluster_id) = (self.call.run.to_owned(), format!("{cluster:x}"));
+        let run = self.call.run.to_owned();
+        let cluster_id = format!("{cluster:x}");
         Ok(Restored {
             run,
             cluster_id,
@@ -106,7 +108,8 @@ impl Restore<'_> {
     /// `-force-new-cluster`, so no backup of this cluster could be restored (v2.0.5 and v2.1.1 etcdserver/raft.go, getIDs, read 2026-11-24, and seen
     /// in the lab). An idle leader proposes an entry twice a second, so entries arrive by themselves.
     async fn snapshot(&self, stopped: &Stopped, index: u64) -> Result<(), Failure> {
-        let (begun, folder) = (Instant::now(), stopped.data_dir.join("member/snap"));
+        let begun = Instant::now();
+        let folder = stopped.data_dir.join("member/snap");
         loop {
             let files = self.call.probe.list(&folder).await?;
             if files.iter().filter_map(|file| etcd::snapshot_index(&file.name)).any(|snapshot| snapshot >= index) {

@@ -21,7 +21,8 @@ impl Restore<'_> {
     /// Returns how far the revisions are raised on every member; 0 if the tool of any host cannot do it, since all members must be created alike.
     pub(super) async fn raise(&self, all: &BTreeMap<String, Stopped>) -> Result<u64, Failure> {
         let tools = all.iter().map(|(host, stopped)| async move {
-            let (probe, version) = (self.call.fleet.probe(host).await?, &stopped.version);
+            let probe = self.call.fleet.probe(host).await?;
+            let version = &stopped.version;
             let name = tool::of_snapshots(version);
             let installed = tool::installed(&probe, &stopped.program, name, version).await?;
             // Otherwise the tool comes from the archive of exactly that version.
@@ -33,7 +34,8 @@ impl Restore<'_> {
 
     /// Reports what the restore means for clients, after the last host.
     pub(super) fn tell_clients(&self, raised: u64) -> Result<(), Failure> {
-        let (host, text) = (self.host(), words(self.backup.is_snapshot(), raised));
+        let host = self.host();
+        let text = words(self.backup.is_snapshot(), raised);
         match raised {
             0 => (self.call.say)(Kind::Warning { text: format!("{host}: {text}") }),
             _ => self.progress(text),

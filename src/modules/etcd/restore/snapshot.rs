@@ -43,7 +43,8 @@ impl Restore<'_> {
     pub(super) async fn of_snapshot(&self, before: &[String]) -> Result<Outcome, Failure> {
         let (stopped, cluster, raised) = if before.is_empty() {
             let mut all = stopped::whole_cluster(self.call, self.backup).await?;
-            let (cluster, raised) = (initial_cluster(&all), self.raise(&all).await?);
+            let cluster = initial_cluster(&all);
+            let raised = self.raise(&all).await?;
             let none = || refused(self.host(), "it is not a host of the play");
             (all.remove(self.host()).ok_or_else(none)?, cluster, raised)
         } else {
@@ -61,7 +62,8 @@ impl Restore<'_> {
         let aside = self.aside(&change, &stopped).await?;
         let made = self.make(&change, &stopped, &tool, &file, &cluster, raised).await;
         made.map_err(|failure| self.fell(failure, &aside))?;
-        let (run, proof) = (self.call.run.to_owned(), &self.backup.manifest.proof);
+        let run = self.call.run.to_owned();
+        let proof = &self.backup.manifest.proof;
         let mut restored = Restored {
             run,
             cluster_id: String::new(),
@@ -99,7 +101,9 @@ impl Restore<'_> {
         raised: u64,
     ) -> Result<(), Failure> {
         let token = format!("quorate-{}", self.call.run);
-        let (dir, name, urls) = (stopped.data_dir.as_str(), stopped.flags.name(), stopped.peer_urls().join(","));
+        let dir = stopped.data_dir.as_str();
+        let name = stopped.flags.name();
+        let urls = stopped.peer_urls().join(",");
         let log = stopped.log.as_ref().map_or("", |(log, _)| log.as_str());
         let raised = raised.to_string();
         let args = [tool.as_str(), file.as_str(), dir, name, cluster, &token, &urls, log, &raised];
@@ -114,7 +118,8 @@ impl Restore<'_> {
 
     /// Waits until every member serves in one cluster of all hosts, and checks that each has the keys of the snapshot.
     async fn all_serve(&self, hosts: &[String], raised: u64) -> Result<MemberView, Failure> {
-        let (begun, mut said) = (Instant::now(), String::new());
+        let begun = Instant::now();
+        let mut said = String::new();
         loop {
             let why = match self.served(hosts, raised).await {
                 Ok(view) => return Ok(view),

@@ -68,7 +68,8 @@ impl Restore<'_> {
     /// Waits until the member that `unit` runs serves reads through raft in a cluster of `voters`, has applied `goal`, and knows a leader. `what`
     /// names the member in messages.
     pub(super) async fn serves(&self, unit: &str, voters: usize, goal: u64, what: &str) -> Result<Facts, Failure> {
-        let (begun, deadline) = (Instant::now(), self.deadline());
+        let begun = Instant::now();
+        let deadline = self.deadline();
         let mut said = String::new();
         loop {
             let why = match self.look(unit, voters, goal).await {

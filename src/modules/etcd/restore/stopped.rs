@@ -84,7 +84,8 @@ impl Stopped {
         let home = Some(state.get("WorkingDirectory")).filter(|dir| dir.starts_with('/')).unwrap_or("/");
         let flags = config_file::with_file(probe, &seen, home, Flags::from_process(&argv, &environment), &[]).await?;
         let full = |dir: &str| if dir.starts_with('/') { dir.to_owned() } else { format!("{home}/{dir}") };
-        let (dir, log) = (full(&flags.data_dir()), flags.wal_dir().map(full));
+        let dir = full(&flags.data_dir());
+        let log = flags.wal_dir().map(full);
         let args = [dir.as_str(), log.as_deref().unwrap_or_default(), program.as_str()];
         let looked = probe.script("look for etcd", LOOK, &args, None).await?;
         let text = String::from_utf8_lossy(&looked.stdout).into_owned();
@@ -209,7 +210,8 @@ pub(super) async fn whole_cluster(call: &Call<'_>, backup: &Backup) -> Result<BT
 
 fn agree(all: &BTreeMap<String, Stopped>, backup: &Backup) -> Result<(), Failure> {
     let known: BTreeSet<String> = all.values().flat_map(Stopped::peer_urls).collect();
-    let (mut names, mut urls) = (BTreeMap::new(), BTreeMap::new());
+    let mut names = BTreeMap::new();
+    let mut urls = BTreeMap::new();
     let mut minors = BTreeSet::new();
     for (host, stopped) in all {
         if let Some(file) = stopped.flags.config_file().filter(|_| !backup.is_snapshot()) {

@@ -32,7 +32,8 @@ impl Restore<'_> {
         let there: Vec<&V2Key> = there.into_iter().flatten().collect();
         self.compare(client, &there).await?;
         // This is an act of its own: a reader that drops frequent messages of one act still shows this at once.
-        let (host, act) = (self.host().to_owned(), "v2 store".to_owned());
+        let host = self.host().to_owned();
+        let act = "v2 store".to_owned();
         let text = format!("{} keys of the v2 store put back", keys.len() - there.len());
         (self.call.say)(Kind::Progress { host, act, text, done: None, total: None })?;
         if !there.is_empty() {

@@ -224,7 +224,8 @@ impl Files {
             let stat = call.probe.stat(&file.staged(), false).await?.filter(|stat| stat.kind == "file");
             let attributes = &file.attributes;
             let as_it = stat.is_some_and(|stat| {
-                let (owner, group) = (Some(stat.uid.to_string()), Some(stat.gid.to_string()));
+                let owner = Some(stat.uid.to_string());
+                let group = Some(stat.gid.to_string());
                 (Some(stat.mode), &owner, &group) == (attributes.mode, &attributes.owner, &attributes.group)
             });
             if !as_it || call.probe.sha256(&file.staged()).await? != file.want {

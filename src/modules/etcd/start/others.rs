@@ -36,7 +36,9 @@ const LOADED: &str = r#"exec systemctl --no-pager --no-legend --plain --all list
 /// # Errors
 /// A refusal that names the other processes; or the host does not report them.
 pub(crate) async fn program_is_its_own(probe: &Probe, facts: &Facts) -> Result<(), Failure> {
-    let (program, unit, pid) = (&facts.program, &facts.unit, facts.pid);
+    let program = &facts.program;
+    let unit = &facts.unit;
+    let pid = facts.pid;
     let others = running(probe, program, facts.state.get("ControlGroup"), pid).await?;
     if others.is_empty() {
         return Ok(());
@@ -84,7 +86,8 @@ pub(crate) async fn file_is_its_own(probe: &Probe, facts: &Facts, fragment: &Rem
     if others.is_empty() {
         return Ok(());
     }
-    let (unit, others) = (&facts.unit, others.join(", "));
+    let unit = &facts.unit;
+    let others = others.join(", ");
     let what = format!(
         "{fragment} is the unit file of {unit} and of {others}, which would also start with the new file; give {unit} its own drop-in"
     );
@@ -96,7 +99,8 @@ fn loaded(list: &str) -> Vec<String> {
     let unit = |line: &str| {
         // A mark before the name means that the unit has failed.
         let mut words = line.split_whitespace().skip_while(|word| !word.contains('.'));
-        let (name, load) = (words.next()?, words.next()?);
+        let name = words.next()?;
+        let load = words.next()?;
         (load == "loaded").then(|| name.to_owned())
     };
     list.lines().filter_map(unit).collect()

@@ -19,7 +19,8 @@ pub(crate) struct Units {
 impl Units {
     /// Returns the unit's files, with those that are to be swapped with the program.
     pub(crate) fn of(host: &str, facts: &Facts, all: &[Wanted]) -> Result<Self, Failure> {
-        let (unit, state) = (&facts.unit, &facts.state);
+        let unit = &facts.unit;
+        let state = &facts.state;
         let fragment = state.fragment_path().ok_or_else(|| refused(host, format!("{unit} has no unit file")))?;
         let id = Some(state.get("Id")).filter(|id| !id.is_empty()).unwrap_or(unit);
         let folder = RemotePath::root().join("etc/systemd/system").join(&format!("{id}.d"));

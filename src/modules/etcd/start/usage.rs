@@ -52,7 +52,8 @@ pub(crate) async fn compare(
     place: &Installed,
 ) -> Result<(), Failure> {
     let user = facts.state.user().unwrap_or_default();
-    let (host, staged) = (call.host, &place.staged);
+    let host = call.host;
+    let staged = &place.staged;
     let args = [user, staged.as_str(), unsupported_arch(&facts.machine).unwrap_or_default()];
     let ran = call.probe.script(&format!("ask {staged} for its options"), ASK_USAGE, &args, None).await?;
     let warn = |text: String| (call.say)(Kind::Warning { text: format!("{host}: {text}") });

@@ -45,7 +45,8 @@ impl Files {
         hop: Hop<'_>,
         own: Vec<Wanted>,
     ) -> Result<Self, Failure> {
-        let (rules, target) = (&rules(call)?, hop.to);
+        let rules = &rules(call)?;
+        let target = hop.to;
         let mut all = wanted(call).await?;
         if let Some(twice) = own.iter().find(|own| all.iter().any(|file| file.dest == own.dest)) {
             return Err(refused(call.host, format!("{} is quorate's own file and must not be listed", twice.dest)));
@@ -344,7 +345,8 @@ impl Start {
         target: &Version,
         all: &[Wanted],
     ) -> Result<(), Failure> {
-        let (host, unit) = (probe.name(), &facts.unit);
+        let host = probe.name();
+        let unit = &facts.unit;
         let mut environment: BTreeMap<String, String> = self.environment.iter().cloned().collect();
         for (path, optional) in &facts.seen.expand(probe, &self.environment_files, all).await? {
             let new = all.iter().any(|file| file.dest == *path && file.text.is_some());

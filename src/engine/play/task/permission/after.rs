@@ -50,7 +50,8 @@ impl CallFleet<'_> {
 
     /// Returns when nothing that the call has stopped is down or about to stop, or the host has to go on alone. Returns whether the host has rebooted.
     pub(crate) async fn finish(&self, asker: &Asker<'_>) -> Result<bool, Failure> {
-        let (engine, members) = (self.prepared.engine, &self.prepared.engine.members);
+        let engine = self.prepared.engine;
+        let members = &self.prepared.engine.members;
         let opened = std::mem::take(&mut self.permissions.lock().opened);
         if !opened.is_empty() {
             // The task may have taken the host down.
@@ -65,7 +66,8 @@ impl CallFleet<'_> {
             // The play must know of a stop that waits there before it ends.
             let _ = gates::look(engine, &host, true).await;
         }
-        let (watched, mut booted) = (self.permissions.lock().watched.clone(), false);
+        let watched = self.permissions.lock().watched.clone();
+        let mut booted = false;
         let permitted = self.permissions.lock().permitted.clone();
         if let Some(watched) = &watched {
             let boot = members.ledger(self.on, |ledger| ledger.boot.clone());
@@ -96,10 +98,15 @@ impl CallFleet<'_> {
 
     /// Waits for the stops of the next minutes. Returns a shutdown among them, which is cancelled, and the time that it had left.
     async fn follow(&self, asker: &Asker<'_>, watched: &Watched) -> Result<Option<(Pending, Duration)>, Failure> {
-        let (engine, members, host) = (self.prepared.engine, &self.prepared.engine.members, self.on);
-        let (root, effects, started) = (watched.root.clone().once(), &watched.reading.effects, Instant::now());
-        let (mut shutdown, mut answered, mut goes_down) =
-            (None, started, effects.shuts_down && !watched.waits_for_boot);
+        let engine = self.prepared.engine;
+        let members = &self.prepared.engine.members;
+        let host = self.on;
+        let root = watched.root.clone().once();
+        let effects = &watched.reading.effects;
+        let started = Instant::now();
+        let mut shutdown = None;
+        let mut answered = started;
+        let mut goes_down = effects.shuts_down && !watched.waits_for_boot;
         let mut said = String::new();
         if goes_down || effects.kills || effects.forces {
             tokio::time::sleep(ORDERED).await;
@@ -109,7 +116,8 @@ impl CallFleet<'_> {
                 let is_stopping = asker.update_ledger(host, &root, &watched.reading).await?;
                 gates::look(engine, host, true).await.map(|()| is_stopping)
             };
-            let (answer, has_turn) = (asked.await, self.is_in_turn() || !self.permissions.lock().permitted.is_empty());
+            let answer = asked.await;
+            let has_turn = self.is_in_turn() || !self.permissions.lock().permitted.is_empty();
             if matches!(answer, Ok(false))
                 && let Some(soon) = self.cancel_shutdown(&root).await?
             {
@@ -155,7 +163,8 @@ impl CallFleet<'_> {
     }
 
     fn progress(&self, text: String) -> Result<(), Failure> {
-        let (host, act) = (self.on.to_owned(), "guard".to_owned());
+        let host = self.on.to_owned();
+        let act = "guard".to_owned();
         self.prepared.engine.say(Kind::Progress { host, act, text, done: None, total: None })
     }
 
@@ -177,8 +186,10 @@ impl CallFleet<'_> {
         shutdown: &Pending,
         wait: Duration,
     ) -> Result<(), Failure> {
-        let (engine, members, host, mode) =
-            (self.prepared.engine, &self.prepared.engine.members, self.on, &shutdown.name);
+        let engine = self.prepared.engine;
+        let members = &self.prepared.engine.members;
+        let host = self.on;
+        let mode = &shutdown.name;
         let Some(permit) = &engine.permit else { return Ok(()) };
         // The task has run, so nothing is refused "before any change" any more.
         engine.progress(|progress| progress.changed = true);
@@ -210,8 +221,8 @@ impl CallFleet<'_> {
         if self.is_in_turn() {
             members.note_stop_in_turn(host);
         }
-        let (boot, stays_down) =
-            (members.ledger(host, |ledger| ledger.boot.clone()), matches!(mode.as_str(), "poweroff" | "halt"));
+        let boot = members.ledger(host, |ledger| ledger.boot.clone());
+        let stays_down = matches!(mode.as_str(), "poweroff" | "halt");
         let down = async {
             engine.say(Kind::ActBegins { host: host.to_owned(), act: mode.clone() })?;
             match Change::new(root.host().clone(), permit).shut_down(mode, &shutdown.text).await.map_err(Failure::from)
@@ -246,7 +257,9 @@ impl CallFleet<'_> {
 
     /// Halts the run if a member on the host has stopped without permission while the call ran.
     async fn compare(&self, asker: &Asker<'_>) -> Result<(), Failure> {
-        let (engine, members, host) = (self.prepared.engine, &self.prepared.engine.members, self.on);
+        let engine = self.prepared.engine;
+        let members = &self.prepared.engine.members;
+        let host = self.on;
         let apart = self.permissions.lock().apart.take();
         if let Some((probe, before)) = &apart {
             let (_, after) = probe.members(&[], &[]).await.map_err(|error| members.halt_for(host, error.into()))?;

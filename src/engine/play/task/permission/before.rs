@@ -82,7 +82,8 @@ impl CallFleet<'_> {
 
     /// Returns when the module may go on.
     pub(crate) async fn ask(&self, stops: &Stops<'_>, mut effects: Effects, script: Script<'_>) -> Result<(), Failure> {
-        let (engine, _pause) = (self.prepared.engine, self.clock.pause());
+        let engine = self.prepared.engine;
+        let _pause = self.clock.pause();
         effects.add(script.text);
         effects.shuts_down |= *stops == Stops::Host && !effects.schedules;
         if effects.shuts_down {
@@ -108,7 +109,8 @@ impl CallFleet<'_> {
         if engine.members.goes_on().is_err() && !engine.members.has_to_finish(self.scope.host) {
             return Err(Members::not_started(self.on));
         }
-        let (user, signs) = (asker.acting().reach(self.on).await?, asker.guard.signs(&asker.fleet, self.on));
+        let user = asker.acting().reach(self.on).await?;
+        let signs = asker.guard.signs(&asker.fleet, self.on);
         let root = asker.root(self.on).await?;
         let probe = root.as_ref().unwrap_or(&user);
         let reading = Reading::of(effects, script.folder.unwrap_or_default(), &user, &found, &signs).await?;
@@ -124,7 +126,8 @@ impl CallFleet<'_> {
             engine.members.note_stop_in_turn(self.on);
         }
         let units = OnHost { host: self.on.to_owned(), units: found.units.clone() };
-        let (started, stopped) = (&reading.effects.started, &reading.stopped);
+        let started = &reading.effects.started;
+        let stopped = &reading.stopped;
         // In a check run, earlier tasks have stopped nothing.
         if engine.permit.is_some() {
             Box::pin(engine.run.guards().check_starts(&asker.fleet, &units, started, stopped)).await?;
@@ -184,7 +187,8 @@ impl CallFleet<'_> {
         if effects.may_stop() {
             asker.search_again(self.on).await?;
         }
-        let (found, signs) = (asker.found(self.on).await?, asker.guard.signs(&asker.fleet, self.on));
+        let found = asker.found(self.on).await?;
+        let signs = asker.guard.signs(&asker.fleet, self.on);
         for unit in named {
             if signs.fit(&unit, program) && !found.units.contains(&unit) {
                 let state = asker.fleet.reach(self.on).await?.unit(&unit).await?;
@@ -261,7 +265,8 @@ impl CallFleet<'_> {
         all: OnHost,
         reading: &Reading,
     ) -> Option<(OnHost, Why)> {
-        let (engine, effects) = (self.prepared.engine, &reading.effects);
+        let engine = self.prepared.engine;
+        let effects = &reading.effects;
         if effects.shuts_down {
             return Some((all, Why::Host));
         }
@@ -292,8 +297,10 @@ impl CallFleet<'_> {
 
     /// Waits for the turn of those of these members that run, and opens their gates.
     pub(crate) async fn take_turn(&self, asker: &Asker<'_>, on: OnHost, why: Why, root: &Probe) -> Result<(), Failure> {
-        let (engine, carriers) = (self.prepared.engine, asker.found(self.on).await?.carriers);
-        let (mut up, mut down) = (Vec::new(), Vec::new());
+        let engine = self.prepared.engine;
+        let carriers = asker.found(self.on).await?.carriers;
+        let mut up = Vec::new();
+        let mut down = Vec::new();
         for unit in on.units {
             let is_permitted = self.permissions.lock().permitted.iter().any(|on| on.units.contains(&unit));
             let left = engine.members.down_by(self.scope.host);

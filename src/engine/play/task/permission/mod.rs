@@ -83,7 +83,9 @@ pub(crate) struct Limit {
 
 impl<'c> CallFleet<'c> {
     pub(crate) fn new(prepared: &'c PreparedTask<'c>, scope: &'c HostScope<'c>, on: &'c str) -> Self {
-        let (permissions, changed, over) = (Mutex::default(), Notify::new(), AtomicBool::new(false));
+        let permissions = Mutex::default();
+        let changed = Notify::new();
+        let over = AtomicBool::new(false);
         let unasked = prepared.engine.members.state().unasked.len();
         Self {
             prepared,
@@ -128,7 +130,8 @@ impl<'c> CallFleet<'c> {
         limit: Limit,
         late: impl FnOnce(Duration) -> Failure,
     ) -> Result<Outcome, Failure> {
-        let (members, started) = (&self.prepared.engine.members, Instant::now());
+        let members = &self.prepared.engine.members;
+        let started = Instant::now();
         let mut call = std::pin::pin!(async {
             let answer = self.within(call, limit).await;
             self.over.store(true, Ordering::Relaxed);

@@ -65,7 +65,8 @@ impl Client {
             }
         }
         let value = |key| builder.get_config_value(&key).unwrap_or_default();
-        let (key_id, secret_key) = (value(AmazonS3ConfigKey::AccessKeyId), value(AmazonS3ConfigKey::SecretAccessKey));
+        let key_id = value(AmazonS3ConfigKey::AccessKeyId);
+        let secret_key = value(AmazonS3ConfigKey::SecretAccessKey);
         let token = Some(value(AmazonS3ConfigKey::Token)).filter(|token| !token.is_empty());
         let secrets = [key_id.clone(), secret_key.clone()].into_iter().chain(token.clone());
         let logins = environment.0.iter().filter_map(|(_, value)| Some(value.split_once("://")?.1.rsplit_once('@')?.0));

@@ -48,7 +48,8 @@ impl Deposit {
         let address = usable(url, &environment)?;
         let wrong = |what: String| refused(call.host, format!("the store cannot be used: {what}"));
         let client = Client::new(&address, &environment, Patience::Short).map_err(wrong)?;
-        let (cluster, version) = (format!("{:x}", view.cluster), &view.version.server);
+        let cluster = format!("{:x}", view.cluster);
+        let version = &view.version.server;
         let run = client.at([&cluster, call.run]).map_err(wrong)?;
         let there = client.list(&run).await.map_err(wrong)?;
         let is_free = |name: &String| {

@@ -56,7 +56,8 @@ pub(super) fn judge(
     FromTo { from, to }: FromTo<'_>,
 ) -> Result<Vec<String>, String> {
     let is = |option: &str| options.contains(&option);
-    let (peers, servers) = (is("peer-cert-file"), is("cert-file") || is("peer-cert-file"));
+    let peers = is("peer-cert-file");
+    let servers = is("cert-file") || is("peer-cert-file");
     let mut said = Vec::new();
     let of_peers = |what: String, next: &str| {
         Err(format!("{what}, which members of etcd {to} do not accept from a peer\n{next}, then run again"))
@@ -93,7 +94,8 @@ pub(crate) async fn tell_addresses(
     view: &MemberView,
     FromTo { from, to }: FromTo<'_>,
 ) -> Result<(), Failure> {
-    let (flags, probe) = (&facts.flags, &call.probe);
+    let flags = &facts.flags;
+    let probe = &call.probe;
     let Some(path) = flags.peer_tls().0.filter(|_| !looks_at_addresses(flags, from) && looks_at_addresses(flags, to))
     else {
         return Ok(());

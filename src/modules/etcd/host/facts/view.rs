@@ -64,7 +64,8 @@ impl Facts {
     /// # Errors
     /// As [`Facts::view`].
     pub(crate) async fn awaited_view(&self, call: &Call<'_>) -> Result<MemberView, Failure> {
-        let (begun, mut said) = (Instant::now(), false);
+        let begun = Instant::now();
+        let mut said = false;
         loop {
             let told = self.client.view().await;
             let passes = |error: &&ClientError| match error.refused() && self.state.active_state() == "activating" {
@@ -101,7 +102,8 @@ impl Facts {
             Err(error) => return Err(self.why(error).await),
         };
         if (view.id, view.cluster) != (self.data.identity.member, self.data.identity.cluster) {
-            let (id, cluster) = (view.id, view.cluster);
+            let id = view.id;
+            let cluster = view.cluster;
             let WalIdentity { member, cluster: logged } = self.data.identity;
             let what = format!(
                 "member {id:x} of cluster {cluster:x} answers, but the log in {} belongs to member {member:x} of \

@@ -107,7 +107,8 @@ impl Edits {
         match stands {
             Stands::Words(first, last) => {
                 let file = of_unit(given, command.get(*first), Settings::ExecStart)?;
-                let (head, tail) = (written(file, command.get(*first)), written(file, command.get(*last)));
+                let head = written(file, command.get(*first));
+                let tail = written(file, command.get(*last));
                 let (head, tail) = flag(head, tail, first == last, said, becomes).ok_or_else(|| odd(file, head))?;
                 self.put_words(*first, *last, head, tail);
                 Ok(file.path.clone())
@@ -117,7 +118,8 @@ impl Edits {
                 let all = pieces(&value).value;
                 let at = |number: usize| all.get(number).and_then(|piece| bytes_of(&bytes, &piece.at));
                 let text = |number: usize| at(number).and_then(|at| file.text.get(at)).unwrap_or_default();
-                let (head, tail) = (text(*first), text(*last));
+                let head = text(*first);
+                let tail = text(*last);
                 let made = flag(head, tail, first == last, said, becomes).ok_or_else(|| odd(file, head))?;
                 let edits = self.pieces.entry(*set).or_default();
                 edits.insert(*first, made.0);
