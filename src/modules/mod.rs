@@ -1,104 +1,51 @@
-//! The modules: one file for each, with its row in a common table.
+//! The modules: one file for each, in a folder for what it manages, with its row in a common table.
 
-mod accounts;
-pub mod add_host;
-pub mod alternatives;
-pub mod apt;
-pub mod apt_key;
-pub mod apt_repository;
-pub mod arguments;
-pub mod assemble;
-pub mod assert;
-pub mod async_status;
-mod attributes;
-pub mod authorized_key;
-pub mod blockinfile;
-mod call;
-pub mod command;
-pub mod copy;
-pub mod cron;
-pub mod deb822_repository;
-pub mod debconf;
-pub mod debug;
-mod deliver;
-pub mod described;
-pub mod dnf;
-mod editing;
-mod encrypted;
+mod commands;
+mod contract;
+mod control;
 pub mod etcd;
-pub mod fail;
-pub mod fetch;
-pub mod file;
-pub mod find;
-pub mod firewalld;
-pub(crate) mod foreign;
-pub mod get_url;
-pub mod getent;
-pub mod git;
-pub mod group;
-pub mod guard;
-pub mod guard_facts;
-pub mod guard_status;
-pub(crate) mod host_paths;
-pub mod hostname;
-pub mod include;
-pub mod ini_file;
-mod installer;
-pub mod iptables;
-mod kept;
-pub mod known_hosts;
-pub mod lineinfile;
-mod local;
-pub mod locale_gen;
-pub mod lock;
-pub mod meta;
-pub mod modprobe;
-pub mod mount;
-pub mod package;
-pub mod package_facts;
-pub mod pause;
-pub mod ping;
-pub mod pip;
-pub mod raw;
-pub mod reboot;
-pub mod receipts;
-pub mod replace;
-pub mod row;
-pub mod script;
-pub mod seboolean;
-pub mod service_facts;
-pub mod set_fact;
-pub mod set_stats;
+mod files;
+mod firewalls;
+mod guards;
+mod packages;
 pub mod setup;
-pub mod shell;
-pub mod slurp;
-pub mod stat;
-pub(crate) mod stops;
-pub mod sysctl;
-pub mod systemd;
+mod system;
 pub mod table;
-pub mod tempfile;
-pub mod template;
 #[cfg(test)]
 mod tests;
-pub mod timezone;
-pub mod ufw;
-pub mod unarchive;
-pub mod uri;
-pub mod user;
-pub mod validate_argument_spec;
-pub mod wait_for;
-pub mod wait_for_connection;
-mod web;
-pub mod yum_repository;
+mod writing;
 
-pub(crate) use call::NOT_ASKED;
-use call::refused;
-pub use call::{Call, Failure, Fleet, Module, Outcome, Script, Stops};
+pub(crate) use contract::call::NOT_ASKED;
+use contract::call::refused;
+pub use contract::call::{Call, Failure, Fleet, Module, Outcome, Script, Stops};
+pub use contract::kept::Kept;
+pub use contract::row::{Argument, CheckMode, NamedBy, NeedsTurn, RoleFile, Row, Shape};
+pub(crate) use files::template::locked_source;
 #[expect(deprecated, reason = "the former name stays")]
-pub use guard::Wish;
-pub use guard::{After, AllGuards, AnyTask, Ask, Choice, Condition, Guard, Guards, OnHost, PermissionRequest, Signs};
-pub use kept::Kept;
-pub use row::{Argument, CheckMode, NamedBy, NeedsTurn, RoleFile, Row, Shape};
+pub use guards::guard::Wish;
+pub use guards::guard::{
+    After, AllGuards, AnyTask, Ask, Choice, Condition, Guard, Guards, OnHost, PermissionRequest, Signs,
+};
 pub use table::{find, vocabulary};
-pub(crate) use template::locked_source;
+
+// Other crates name a module without its folder.
+pub use commands::{command, get_url, git, ping, raw, script, shell, uri, wait_for, wait_for_connection};
+pub(crate) use commands::{foreign, stops};
+pub use contract::{arguments, row};
+pub use control::{
+    add_host, assert, async_status, debug, fail, include, meta, pause, set_fact, set_stats, validate_argument_spec,
+};
+pub use files::{
+    assemble, blockinfile, copy, fetch, file, find, ini_file, lineinfile, replace, slurp, stat, tempfile, template,
+    unarchive,
+};
+pub use firewalls::{firewalld, iptables, seboolean, ufw};
+pub use guards::{described, guard, guard_facts, guard_status, lock, receipts};
+pub use packages::{
+    apt, apt_key, apt_repository, deb822_repository, debconf, dnf, package, package_facts, pip, yum_repository,
+};
+pub use system::{
+    alternatives, authorized_key, cron, getent, group, hostname, known_hosts, locale_gen, modprobe, mount, reboot,
+    service_facts, sysctl, systemd, timezone, user,
+};
+pub(crate) use writing::host_paths;

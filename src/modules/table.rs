@@ -5,15 +5,23 @@ use std::sync::LazyLock;
 
 use crate::playbook::Vocabulary;
 
-use super::{
-    Row, add_host, alternatives, apt, apt_key, apt_repository, assemble, assert, async_status, authorized_key,
-    blockinfile, command, copy, cron, deb822_repository, debconf, debug, dnf, etcd, fail, fetch, file, firewalld,
-    get_url, getent, git, group, guard_facts, guard_status, hostname, include, ini_file, iptables, known_hosts,
-    lineinfile, locale_gen, lock, meta, modprobe, mount, package, package_facts, pause, ping, pip, raw, reboot,
-    receipts, replace, script, seboolean, service_facts, set_fact, set_stats, setup, shell, slurp, stat, sysctl,
-    systemd, tempfile, template, timezone, ufw, unarchive, uri, user, validate_argument_spec, wait_for,
-    wait_for_connection, yum_repository,
+use crate::modules::commands::{command, get_url, git, ping, raw, script, shell, uri, wait_for, wait_for_connection};
+use crate::modules::control::{
+    add_host, assert, async_status, debug, fail, include, meta, pause, set_fact, set_stats, validate_argument_spec,
 };
+use crate::modules::files::{
+    assemble, blockinfile, copy, fetch, file, ini_file, lineinfile, replace, slurp, stat, tempfile, template, unarchive,
+};
+use crate::modules::firewalls::{firewalld, iptables, seboolean, ufw};
+use crate::modules::guards::{guard_facts, guard_status, lock, receipts};
+use crate::modules::packages::{
+    apt, apt_key, apt_repository, deb822_repository, debconf, dnf, package, package_facts, pip, yum_repository,
+};
+use crate::modules::system::{
+    alternatives, authorized_key, cron, getent, group, hostname, known_hosts, locale_gen, modprobe, mount, reboot,
+    service_facts, sysctl, systemd, timezone, user,
+};
+use crate::modules::{Row, etcd, setup};
 
 /// All modules; add a line here for a new one.
 pub const ROWS: &[Row] = &[
@@ -77,7 +85,7 @@ pub const ROWS: &[Row] = &[
     shell::ROW,
     slurp::ROW,
     stat::ROW,
-    super::find::ROW,
+    crate::modules::files::find::ROW,
     sysctl::ROW,
     systemd::ROW,
     tempfile::ROW,
@@ -121,7 +129,7 @@ static BY_NAME: LazyLock<HashMap<&str, &Row>> = LazyLock::new(|| {
 /// Finds a module by name or alias. A full name, with a collection, is that of a module that only an installed ansible-core has.
 #[must_use]
 pub fn find(name: &str) -> Option<&'static Row> {
-    BY_NAME.get(name).copied().or_else(|| name.contains('.').then_some(&super::foreign::ROW))
+    BY_NAME.get(name).copied().or_else(|| name.contains('.').then_some(&crate::modules::commands::foreign::ROW))
 }
 
 /// Returns the module names that a playbook may use.

@@ -9,28 +9,28 @@ use std::time::Duration;
 use secrecy::SecretString;
 use serde_json::{Map, Value};
 
-use super::arguments::complete;
-use super::row::{CheckMode, Row};
-use super::{Call, Failure, Fleet, Kept, Outcome};
 use crate::events::Kind;
 use crate::inventory::{Node, Problem, Source, Vault, from_yaml};
+use crate::modules::contract::arguments::complete;
+use crate::modules::contract::row::{CheckMode, Row};
+use crate::modules::{Call, Failure, Fleet, Kept, Outcome};
 use crate::playbook::{Scope, Templates, Variable};
 use crate::remote::{Change, Permit, Probe, RemoteHost};
 use crate::transport::{BoxFuture, LocalSession};
 
 /// This machine as the host `h1`, with one folder for both sides.
-pub(super) struct Bench {
+pub(crate) struct Bench {
     folder: tempfile::TempDir,
     /// Whether this is a check run (`--check`); always with `--diff`.
-    pub(super) check: bool,
+    pub(crate) check: bool,
     /// The host's variables.
-    pub(super) vars: Map<String, Value>,
+    pub(crate) vars: Map<String, Value>,
     /// Whether the run was asked to stop.
-    pub(super) stopping: bool,
+    pub(crate) stopping: bool,
     /// The events that modules emitted.
-    pub(super) said: Mutex<Vec<Kind>>,
+    pub(crate) said: Mutex<Vec<Kind>>,
     /// The vault passwords.
-    pub(super) vault: Vault,
+    pub(crate) vault: Vault,
 }
 
 struct Vars(Map<String, Value>);
@@ -71,24 +71,24 @@ impl Fleet for Alone {
 }
 
 impl Bench {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
         let (vars, said, vault) = (Map::new(), Mutex::default(), Vault::default());
         Self { folder, check: false, vars, stopping: false, said, vault }
     }
 
     /// Switches to a check run, or back.
-    pub(super) fn checking(mut self, check: bool) -> Self {
+    pub(crate) fn checking(mut self, check: bool) -> Self {
         self.check = check;
         self
     }
 
-    pub(super) fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
     /// Creates a file, and its folders.
-    pub(super) fn file(&self, name: &str, text: impl AsRef<[u8]>) -> PathBuf {
+    pub(crate) fn file(&self, name: &str, text: impl AsRef<[u8]>) -> PathBuf {
         let path = self.path(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(&path, text).unwrap();
@@ -96,31 +96,31 @@ impl Bench {
     }
 
     /// Creates a program that is found first.
-    pub(super) fn program(&self, name: &str, text: &str) {
+    pub(crate) fn program(&self, name: &str, text: &str) {
         crate::remote::tests::install("/dev/stdin", &self.path(&format!("bin/{name}")), text);
     }
 
-    pub(super) fn read(&self, name: &str) -> String {
+    pub(crate) fn read(&self, name: &str) -> String {
         std::fs::read_to_string(self.path(name)).unwrap()
     }
 
-    pub(super) fn mode(&self, name: &str) -> u32 {
+    pub(crate) fn mode(&self, name: &str) -> u32 {
         self.path(name).metadata().unwrap().permissions().mode() & 0o7777
     }
 
     /// Parses arguments, with `$D` replaced by the test's folder.
-    pub(super) fn args(&self, yaml: &str) -> Node {
+    pub(crate) fn args(&self, yaml: &str) -> Node {
         let text = yaml.replace("$D", self.folder.path().to_str().unwrap());
         from_yaml(&Source::new("pb.yml", text)).unwrap()
     }
 
     /// Returns the problems that the check before the run finds in the arguments.
-    pub(super) fn preflight(&self, row: &Row, yaml: &str) -> Vec<Problem> {
+    pub(crate) fn preflight(&self, row: &Row, yaml: &str) -> Vec<Problem> {
         row.preflight_local.unwrap()(&self.args(yaml), self.folder.path())
     }
 
     /// Calls the module with these arguments.
-    pub(super) async fn call(&self, row: &Row, yaml: &str) -> Result<Outcome, Failure> {
+    pub(crate) async fn call(&self, row: &Row, yaml: &str) -> Result<Outcome, Failure> {
         let written = self.args(yaml);
         let Value::Object(rendered) = written.to_json() else { panic!("not a mapping: {yaml}") };
         let args = complete(row, rendered)?;
@@ -159,12 +159,12 @@ impl Bench {
     }
 
     /// Makes a call that must succeed.
-    pub(super) async fn ok(&self, row: &Row, yaml: &str) -> Outcome {
+    pub(crate) async fn ok(&self, row: &Row, yaml: &str) -> Outcome {
         self.call(row, yaml).await.unwrap_or_else(|failure| panic!("{yaml}: {}", failure.msg))
     }
 
     /// Makes a call that must fail, and returns the failure.
-    pub(super) async fn fails(&self, row: &Row, yaml: &str) -> Failure {
+    pub(crate) async fn fails(&self, row: &Row, yaml: &str) -> Failure {
         match self.call(row, yaml).await {
             Ok(outcome) => panic!("{yaml}: did not fail: {outcome:?}"),
             Err(failure) => failure,
@@ -173,7 +173,7 @@ impl Bench {
 
     /// Makes a check run, which must change nothing but report the same, then a real run, then both again without
     /// changes.
-    pub(super) async fn converges(&mut self, row: &Row, yaml: &str) -> Outcome {
+    pub(crate) async fn converges(&mut self, row: &Row, yaml: &str) -> Outcome {
         let before = self.tree();
         self.check = true;
         let foretold = self.ok(row, yaml).await;
@@ -195,7 +195,7 @@ impl Bench {
     }
 
     /// Everything in the folder: type and mode, owner, inode, time of change, contents.
-    pub(super) fn tree(&self) -> BTreeMap<PathBuf, String> {
+    pub(crate) fn tree(&self) -> BTreeMap<PathBuf, String> {
         let mut found = BTreeMap::new();
         walk(self.folder.path(), &mut found);
         found

@@ -8,8 +8,6 @@ use futures_util::future::join_all;
 use parking_lot::Mutex;
 use secrecy::SecretString;
 
-use crate::events::Fault;
-use crate::modules::Failure;
 use crate::remote::Sums;
 use crate::transport::{BoxFuture, ByteStream, ConnectError, Connector, Exec, ExecError, Output, Session, Target};
 

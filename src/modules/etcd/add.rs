@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::etcd::{self, Api, ClusterView, MemberEntry, MemberView, Side, initial_cluster, since};
 use crate::events::{Fault, Kind};
-use crate::modules::row::{Argument, Row, Shape};
+use crate::modules::contract::row::{Argument, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Probe, RemotePath, Tls};
 use crate::transport::BoxFuture;

@@ -20,7 +20,7 @@ use serde_json::{Map, json};
 
 use crate::etcd::{self, Alarm, Api, MemberView};
 use crate::events::{Fault, Kind};
-use crate::modules::row::{Argument, Retry, Row, Shape};
+use crate::modules::contract::row::{Argument, Retry, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Attributes, Change, Probe, RemotePath, RunOptions};
 use crate::transport::BoxFuture;

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use serde_json::{Map, json};
 
 use crate::events::{Fault, Kind};
-use crate::modules::row::{Argument, CheckMode, Row, Shape};
+use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome};
 use crate::transport::BoxFuture;
 

@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::etcd::{self, Alarm, Api, Behind, MemberView, StoreState, Worth};
 use crate::events::{Cause, Fault, Kind};
-use crate::modules::row::{Argument, NeedsTurn, Row, Shape};
+use crate::modules::contract::row::{Argument, NeedsTurn, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::playbook::Variable;
 use crate::remote::HttpResponse;

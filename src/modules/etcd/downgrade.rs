@@ -11,7 +11,7 @@ use super::release::versions::version_argument;
 use super::{UNIT, VERSION};
 use crate::etcd::{self, ClusterVersion, ClusterView, HopRefusal, MemberView, Rules, WayBack, minor_of};
 use crate::events::{Fault, Kind};
-use crate::modules::row::{Argument, NeedsTurn, Row, Shape};
+use crate::modules::contract::row::{Argument, NeedsTurn, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::transport::BoxFuture;
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, json};
 
-use crate::modules::row::{CheckMode, Row};
+use crate::modules::contract::row::{CheckMode, Row};
 use crate::modules::{Call, Failure, Module, Outcome};
 use crate::transport::BoxFuture;
 

@@ -10,10 +10,10 @@ mod verdict;
 
 use crate::etcd::{self, Alarm, Rank};
 use crate::events::{Fault, Kind};
-use crate::modules::arguments::boolean;
-use crate::modules::guard::shutdowns::warn;
-use crate::modules::guard::waits::unless_stopped;
-use crate::modules::guard::{AnyTask, Ask, Choice, Guard};
+use crate::modules::contract::arguments::boolean;
+use crate::modules::guards::guard::shutdowns::warn;
+use crate::modules::guards::guard::waits::unless_stopped;
+use crate::modules::guards::guard::{AnyTask, Ask, Choice, Guard};
 use crate::modules::{Failure, Fleet};
 use crate::playbook::TaskOrder;
 use crate::transport::BoxFuture;

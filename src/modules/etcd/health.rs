@@ -6,7 +6,7 @@ use serde_json::{Map, json};
 
 use crate::etcd::{ClusterVersion, ClusterView, MemberView, may_stop, minor_of, since};
 use crate::events::{Cause, Fault, Kind};
-use crate::modules::row::{Argument, CheckMode, Row, Shape};
+use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome};
 use crate::transport::BoxFuture;
 

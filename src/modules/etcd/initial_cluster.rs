@@ -7,7 +7,7 @@ use serde_json::{Map, json};
 
 use crate::etcd::initial_cluster;
 use crate::events::Kind;
-use crate::modules::row::Row;
+use crate::modules::contract::row::Row;
 use crate::modules::{Call, Failure, Module, Outcome};
 use crate::remote::{Attributes, UnitAction};
 use crate::transport::BoxFuture;

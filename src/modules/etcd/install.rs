@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 
 use crate::etcd::{self, option_of_variable, since, variable_of_option};
 use crate::events::{Fault, Kind};
-use crate::modules::row::{Argument, Row, Shape};
+use crate::modules::contract::row::{Argument, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Attributes, Change, RemotePath, UnitAction};
 use crate::transport::BoxFuture;

@@ -16,7 +16,7 @@ use serde_json::{Map, json};
 
 use crate::etcd::{ClusterView, WayBack};
 use crate::events::Kind;
-use crate::modules::row::{Argument, NeedsTurn, Row, Shape, joined};
+use crate::modules::contract::row::{Argument, NeedsTurn, Row, Shape, joined};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::Change;
 use crate::transport::BoxFuture;

@@ -36,8 +36,8 @@ mod stage;
 mod start;
 
 use crate::modules::Call;
-use crate::modules::guard::LOCK;
-use crate::modules::row::{Argument, Row, Shape};
+use crate::modules::contract::row::{Argument, Row, Shape};
+use crate::modules::guards::guard::LOCK;
 
 pub use guard::EtcdGuard;
 

@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::etcd::{self, Api, ENABLE_V2, First, MemberView, Rules, Step, WayBack};
 use crate::events::{Fault, Kind, PathStep};
-use crate::modules::row::{Argument, CheckMode, Row, Shape, joined};
+use crate::modules::contract::row::{Argument, CheckMode, Row, Shape, joined};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::transport::BoxFuture;
 

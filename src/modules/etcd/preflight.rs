@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 
 use crate::etcd::{self, ClusterVersion, ClusterView, Flags, MemberView, WayBack, minor_of, since};
 use crate::events::Kind;
-use crate::modules::row::{Argument, CheckMode, Retry, Row, Shape, joined};
+use crate::modules::contract::row::{Argument, CheckMode, Retry, Row, Shape, joined};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::UnitState;
 use crate::transport::BoxFuture;

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 
 use crate::etcd::{self, Api, First, MemberView};
 use crate::events::{Fault, Kind};
-use crate::modules::row::{Argument, CheckMode, NeedsTurn, Row, Shape};
+use crate::modules::contract::row::{Argument, CheckMode, NeedsTurn, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::transport::BoxFuture;
 

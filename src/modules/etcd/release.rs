@@ -19,7 +19,7 @@ use sha2::{Digest, Sha256};
 use crate::etcd::{self, Architecture, Checksums};
 use crate::events::Fault;
 use crate::inventory::{Node, Problem};
-use crate::modules::local::find_from_here;
+use crate::modules::writing::local::find_from_here;
 use crate::modules::{Call, Failure};
 use unpacked::Unpacked;
 

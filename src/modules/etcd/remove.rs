@@ -6,7 +6,7 @@ use serde_json::{Map, json};
 
 use crate::etcd::{self, Api, ClusterView, Removal, RemovalRefusal, may_remove, since};
 use crate::events::{Fault, Kind};
-use crate::modules::row::{Argument, Row, Shape};
+use crate::modules::contract::row::{Argument, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{GateOrder, UnitAction};
 use crate::transport::BoxFuture;

@@ -8,7 +8,7 @@ use serde_json::{Map, json};
 
 use crate::etcd::since;
 use crate::events::Kind;
-use crate::modules::row::{Argument, Row, Shape};
+use crate::modules::contract::row::{Argument, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Attributes, Change, GateOrder, RemotePath, Tls, UnitAction};
 use crate::transport::BoxFuture;

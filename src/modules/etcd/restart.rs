@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::etcd::{Rules, WayBack};
 use crate::events::{Fault, Kind};
-use crate::modules::row::{Argument, NeedsTurn, Row, Shape};
+use crate::modules::contract::row::{Argument, NeedsTurn, Row, Shape};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Change, SURROUNDINGS, UnitAction};
 use crate::transport::BoxFuture;

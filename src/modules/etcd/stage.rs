@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::etcd::{from_binary_output, from_tool_output, unsupported_arch};
 use crate::events::{Fault, Kind};
-use crate::modules::row::{Retry, Row, joined};
+use crate::modules::contract::row::{Retry, Row, joined};
 use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Change, Probe, RemotePath};
 use crate::transport::BoxFuture;

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::super::tests::Bench;
 use super::*;
+use crate::modules::tests::Bench;
 use crate::playbook::template::is_fact;
 
 async fn facts(bench: &Bench, args: &str) -> Map<String, Value> {

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use futures_util::StreamExt as _;
 
 use crate::modules::Failure;
-use crate::modules::guard::search::Found;
 use crate::transport::BoxFuture;
 
 use super::Asker;

@@ -1,6 +1,6 @@
 //! What the run knows about its gates, and about the stops that are still to come.
 
-use crate::engine::live::gate::{FRESH, Gate};
+use crate::engine::live::gate::Gate;
 use crate::engine::live::ledger::Ledger;
 use crate::events::ToCome;
 use crate::modules::OnHost;

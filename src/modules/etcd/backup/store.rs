@@ -29,7 +29,7 @@ use std::fmt;
 use crate::events::Fault;
 use crate::inventory::{Node, Problem};
 use crate::modules::Failure;
-use crate::modules::arguments::is_template;
+use crate::modules::contract::arguments::is_template;
 
 /// The environment variables with the keys, both of which are required.
 const KEYS: [&str; 2] = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"];

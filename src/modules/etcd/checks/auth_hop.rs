@@ -3,7 +3,7 @@
 use semver::Version;
 
 use crate::etcd::{Rules, minor_of, since};
-use crate::modules::row::{Argument, Shape};
+use crate::modules::contract::row::{Argument, Shape};
 use crate::modules::{Call, Failure, refused};
 
 use crate::modules::etcd::client::login::Stranger;

@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 
 use crate::etcd::{self, ClusterView, MemberView, NotNow, may_stop};
 use crate::events::Fault;
-use crate::modules::guard::shutdowns::{Stops, allow, unless_held};
+use crate::modules::guards::guard::shutdowns::{Stops, allow, unless_held};
 use crate::modules::{Failure, Fleet, refused};
 
 use crate::modules::etcd::client::Client;

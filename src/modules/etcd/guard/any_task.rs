@@ -6,10 +6,12 @@ use std::time::{Duration, Instant};
 
 use crate::etcd::{self, CatchUp, ClusterView, Health, Lag, NotNow};
 use crate::events::{Fault, Kind};
-use crate::modules::guard::jobs::is_changing;
-use crate::modules::guard::shutdowns::warn;
-use crate::modules::guard::waits::unless_stopped;
-use crate::modules::guard::{After, AnyTask, Choice, Cluster, Condition, OnHost, PermissionRequest, Signs, last_words};
+use crate::modules::guards::guard::jobs::is_changing;
+use crate::modules::guards::guard::shutdowns::warn;
+use crate::modules::guards::guard::waits::unless_stopped;
+use crate::modules::guards::guard::{
+    After, AnyTask, Choice, Cluster, Condition, OnHost, PermissionRequest, Signs, last_words,
+};
 use crate::modules::{Failure, Fleet};
 use crate::remote::{GateRule, Probe, UnitState};
 use crate::transport::BoxFuture;

@@ -10,7 +10,7 @@ use crate::etcd::{self, MemberEntry};
 use crate::events::Fault;
 use crate::modules::etcd::cluster::survey::Survey;
 use crate::modules::etcd::host::facts::{Facts, is_not_asked};
-use crate::modules::guard::PermissionRequest;
+use crate::modules::guards::guard::PermissionRequest;
 use crate::modules::{Failure, Fleet};
 
 /// A cluster as seen by one of its members.

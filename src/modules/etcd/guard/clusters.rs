@@ -4,7 +4,7 @@ use crate::etcd::Health;
 use crate::modules::Failure;
 use crate::modules::etcd::cluster::survey::{Look, is_lost};
 use crate::modules::etcd::host::facts::is_not_asked;
-use crate::modules::guard::{Cluster, Member, OnHost, PermissionRequest};
+use crate::modules::guards::guard::{Cluster, Member, OnHost, PermissionRequest};
 
 use super::around::{Around, OfHosts};
 use super::verdict::permission_reason;

@@ -6,8 +6,8 @@ use crate::modules::etcd::cluster::at_work;
 use crate::modules::etcd::cluster::broken::{Broken, Mending, Trouble};
 use crate::modules::etcd::cluster::survey::{Look, Survey, may_stop_from_now, survey};
 use crate::modules::etcd::host::unit::unit_on;
-use crate::modules::guard::waits::unless_stopped;
-use crate::modules::guard::{Ask, Choice, OnHost};
+use crate::modules::guards::guard::waits::unless_stopped;
+use crate::modules::guards::guard::{Ask, Choice, OnHost};
 use crate::modules::{Failure, Fleet};
 
 /// The modules of etcd that a play may have if it is to mend a member. The others need a healthy cluster.

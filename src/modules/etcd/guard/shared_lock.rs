@@ -9,8 +9,8 @@ use tokio::sync::Mutex;
 use crate::events::{Fault, Kind};
 use crate::modules::etcd::client::Client;
 use crate::modules::etcd::client::lock::KEY;
-use crate::modules::guard::waits::unless_stopped;
-use crate::modules::guard::{PermissionRequest, partial};
+use crate::modules::guards::guard::waits::unless_stopped;
+use crate::modules::guards::guard::{PermissionRequest, partial};
 use crate::modules::{Failure, Fleet};
 
 /// How long to wait for other runs, each of which may reboot a host.

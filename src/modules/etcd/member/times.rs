@@ -6,7 +6,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use crate::events::{Fault, Kind};
-use crate::modules::row::{Argument, Shape};
+use crate::modules::contract::row::{Argument, Shape};
 use crate::modules::{Call, Failure};
 use crate::remote::{Probe, UnitState};
 

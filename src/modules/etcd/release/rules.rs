@@ -5,8 +5,8 @@ use std::path::Path;
 use crate::etcd::{Rules, RulesFault};
 use crate::events::Fault;
 use crate::inventory::{Node, Problem};
-use crate::modules::local::find_from_here;
-use crate::modules::row::{Argument, Shape};
+use crate::modules::contract::row::{Argument, Shape};
+use crate::modules::writing::local::find_from_here;
 use crate::modules::{Call, Failure};
 
 /// The argument `rules`.

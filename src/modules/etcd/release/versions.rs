@@ -6,7 +6,7 @@ use semver::Version;
 
 use crate::events::Fault;
 use crate::inventory::{Node, NodeValue, Problem};
-use crate::modules::arguments::is_template;
+use crate::modules::contract::arguments::is_template;
 use crate::modules::{Call, Failure};
 
 /// Returns the version under that name before any host is contacted, or what is wrong with it; `None` if it is not given, or not known yet.

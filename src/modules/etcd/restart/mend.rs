@@ -19,7 +19,7 @@ use crate::modules::etcd::host::seen::Seen;
 use crate::modules::etcd::host::unit::unit_on;
 use crate::modules::etcd::member::outcome;
 use crate::modules::etcd::preflight::by_order;
-use crate::modules::guard::{After, OnHost, PermissionRequest};
+use crate::modules::guards::guard::{After, OnHost, PermissionRequest};
 use crate::modules::{Call, Failure, Outcome, refused};
 use crate::remote::UnitAction;
 

@@ -9,7 +9,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::etcd::V2Store;
 use crate::events::Fault;
-use crate::modules::local::find_from_here;
+use crate::modules::writing::local::find_from_here;
 use crate::modules::{Call, Failure};
 
 use crate::modules::etcd::backup::database::Database;

@@ -7,10 +7,11 @@ use tokio::io::AsyncReadExt as _;
 
 use crate::events::{Diff, Fault};
 use crate::inventory::{Node, Problem};
-use crate::modules::arguments::is_template;
-use crate::modules::deliver::text_diff;
-use crate::modules::row::{Argument, Shape};
-use crate::modules::{Call, Failure, local};
+use crate::modules::contract::arguments::is_template;
+use crate::modules::contract::row::{Argument, Shape};
+use crate::modules::writing::deliver::text_diff;
+use crate::modules::writing::local;
+use crate::modules::{Call, Failure};
 use crate::remote::{Attributes, Change, ReadAs, RemotePath, Swap};
 
 use crate::modules::etcd::host::wanted::{CAP, Wanted};

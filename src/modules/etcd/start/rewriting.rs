@@ -8,7 +8,7 @@ use semver::Version;
 
 use crate::etcd::{self, ENABLE_V2, Rules, Step};
 use crate::events::Kind;
-use crate::modules::row::{Argument, Shape};
+use crate::modules::contract::row::{Argument, Shape};
 use crate::modules::{Call, Failure, refused};
 use crate::remote::{Content, Probe, RemotePath, ServiceText, other_commands, variables_in};
 

@@ -1,0 +1,154 @@
+//! Modules that quorate does not have itself: they run as Ansible's own code, from an installed ansible-core.
+//!
+//! What Ansible does beside quorate is in `ansible/`; what it wants done on the host goes over quorate's own session (`foreign/on_host.rs`). A module
+//! can stop anything, so it has the guard of an operator's command.
+
+mod on_host;
+
+use serde_json::{Map, Value, json};
+
+use crate::ansible::{Answer, Trouble, masked};
+use crate::events::{Diff, Fault, Kind};
+use crate::transport::BoxFuture;
+
+use crate::modules::contract::row::Row;
+use crate::modules::{Call, Failure, Module, Outcome, Stops};
+use on_host::OnHost;
+pub(crate) use on_host::python;
+
+/// The table row of all modules that quorate does not have: their names contain the collection. Ansible checks their arguments when they run.
+pub(crate) const ROW: Row = Row {
+    open: true,
+    module: Some(&Foreign),
+    ..Row::new("a module of Ansible", "runs with an installed ansible-core")
+};
+
+/// Whether this is the row of a module that runs with Ansible's code on the host.
+pub(crate) fn is_row(row: &Row) -> bool {
+    row.name == ROW.name
+}
+
+/// Returns why a module of Ansible cannot run here, if that is known beforehand.
+pub(crate) fn refusal(module: &str) -> Option<&'static str> {
+    const WINDOWS: [&str; 3] = ["ansible.windows.", "community.windows.", "microsoft.ad."];
+    match module {
+        "ansible.posix.synchronize" => Some("it opens a connection of its own; use `copy`, `fetch` or `unarchive`"),
+        _ if WINDOWS.iter().any(|collection| module.starts_with(collection)) => Some("quorate has no Windows hosts"),
+        _ => None,
+    }
+}
+
+struct Foreign;
+
+/// Keys of a result that Ansible uses itself, or that say again what the task said.
+const OWN_KEYS: [&str; 4] = ["invocation", "ansible_parsed", "deprecations", "warnings"];
+
+impl Module for Foreign {
+    fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
+        Box::pin(async move {
+            let ansible = call.templates.ansible();
+            let found = ansible.find(crate::ansible::Kind::Module, call.module, &[], &[]);
+            let action = found.ok().flatten().is_some_and(|found| found.action);
+            call.fleet.may_stop(&Stops::Unknown).await?;
+            let host = OnHost::of(&call, ansible).await?;
+            let mut data = Map::new();
+            // quorate has found it: Ansible would take the first that exists, even one that cannot run.
+            data.insert("ansible_python_interpreter".to_owned(), host.interpreter().into());
+            if host.is_here() {
+                // Some plugins must not do to this machine what they do to others.
+                data.insert("ansible_connection".to_owned(), "local".into());
+            }
+            let folders: Vec<String> =
+                call.scope.folders().iter().map(|folder| folder.to_string_lossy().into_owned()).collect();
+            let task = json!({
+                "op": "action", "name": call.module, "host": call.host, "args": call.args,
+                "is_plugin": action, "facts": data, "search_path": folders, "check": call.change.is_none(), "diff": call.diff,
+                // Nothing is written to the host's log, whatever is secret in the arguments.
+                "no_log": true,
+            });
+            let answer = ansible.run(task, &host).await;
+            if let Some(failure) = host.lost() {
+                return Err(failure);
+            }
+            outcome(&call, answer)
+        })
+    }
+}
+
+/// Returns what Ansible's result means.
+fn outcome(call: &Call<'_>, answer: Result<Answer, Trouble>) -> Result<Outcome, Failure> {
+    let failed = |text: String| Failure::on(Fault::Failed, call.host, text);
+    let Answer { value, warnings, secrets } = match answer {
+        Ok(answer) => answer,
+        Err(Trouble::Unreachable(why)) => return Err(Failure::new(Fault::Unreachable, why)),
+        Err(trouble) => return Err(failed(trouble.to_string())),
+    };
+    let Value::Object(mut result) = without(value, &secrets) else { return Err(failed("no result".to_owned())) };
+    let own = result.get("warnings").and_then(Value::as_array).into_iter().flatten().filter_map(said);
+    let mut said: Vec<String> = Vec::new();
+    for text in warnings.into_iter().map(|text| masked(text, &secrets)).chain(own) {
+        if !said.contains(&text) {
+            (call.say)(Kind::Warning { text: format!("{}: {text}", call.host) })?;
+            said.push(text);
+        }
+    }
+    result.retain(|key, _| !key.starts_with("_ansible_") && !OWN_KEYS.contains(&key.as_str()));
+    let diff = result.get("diff").map(diffs).unwrap_or_default();
+    let flag = |result: &mut Map<String, Value>, key: &str| {
+        result.shift_remove(key).as_ref().and_then(crate::modules::contract::arguments::boolean).unwrap_or(false)
+    };
+    let failed = flag(&mut result, "failed");
+    let skipped = flag(&mut result, "skipped");
+    if failed {
+        let msg = result.shift_remove("msg").map_or_else(|| "the module failed".to_owned(), text);
+        return Err(Failure::new(Fault::Failed, msg).with(result));
+    }
+    let changed = flag(&mut result, "changed");
+    let skipped = skipped.then(|| result.get("msg").cloned().map_or_else(|| "skipped".to_owned(), text));
+    // Modules and action plugins skip themselves in a check run that they don't support, each with other words.
+    let is_unsupported = |why: &&String| why.to_lowercase().replace('_', " ").contains("check mode");
+    if let Some(why) = skipped.as_ref().filter(|_| call.change.is_none() && !changed).filter(is_unsupported) {
+        return call.unforeseen(why, result);
+    }
+    Ok(Outcome { changed, skipped, result, diff })
+}
+
+fn text(value: Value) -> String {
+    if let Value::String(text) = value { text } else { value.to_string() }
+}
+
+/// Returns the text of a warning, which newer releases put into an object.
+fn said(warning: &Value) -> Option<String> {
+    let inner = ["/event/msg", "/msg"].into_iter().find_map(|path| warning.pointer(path));
+    warning.as_str().or(inner.and_then(Value::as_str)).map(ToOwned::to_owned)
+}
+
+/// Masks secrets in all texts of a value.
+fn without(value: Value, secrets: &[String]) -> Value {
+    match value {
+        _ if secrets.is_empty() => value,
+        Value::String(text) => Value::String(masked(text, secrets)),
+        Value::Array(items) => items.into_iter().map(|item| without(item, secrets)).collect(),
+        Value::Object(fields) => fields.into_iter().map(|(key, value)| (key, without(value, secrets))).collect(),
+        other => other,
+    }
+}
+
+/// Returns the differences that a module reports: one, or a list of them.
+fn diffs(diff: &Value) -> Vec<Diff> {
+    let all = diff.as_array().map_or_else(|| vec![diff], |all| all.iter().collect());
+    let side = |diff: &Value, name: &str| match diff.get(name) {
+        None | Some(Value::Null) => String::new(),
+        Some(Value::String(text)) => text.clone(),
+        Some(other) => serde_json::to_string_pretty(other).unwrap_or_default() + "\n",
+    };
+    let one = |diff: &Value| {
+        let header = ["after_header", "before_header"].into_iter().find_map(|name| diff.get(name)?.as_str());
+        let path = header.unwrap_or_default().to_owned();
+        match diff.get("prepared").and_then(Value::as_str) {
+            Some(prepared) => Diff { path, before: String::new(), after: prepared.to_owned() },
+            None => Diff { path, before: side(diff, "before"), after: side(diff, "after") },
+        }
+    };
+    all.into_iter().map(one).filter(|diff| diff.before != diff.after).collect()
+}

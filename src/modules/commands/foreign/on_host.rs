@@ -1,0 +1,221 @@
+//! Does on a host what Ansible's code wants done there.
+
+use std::collections::HashMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+
+use crate::ansible::{Ansible, Ended, Host, Input, NotDone, Variables};
+use crate::events::Fault;
+use crate::modules::commands::command::LONGEST;
+use crate::modules::{Call, Failure, Fleet, refused};
+use crate::playbook::{Scope, unrendered};
+use crate::remote::{Attributes, Change, Probe, Python, PythonModule, Ran, RemotePath, RunOptions};
+use crate::transport::Target;
+
+/// Looks for a Python of the host that Ansible's modules can run with; `$@` names those to try. Prints its path.
+const FIND: &str = r#"
+for name; do
+    path=$(command -v "$name") || continue
+    "$path" -c 'import sys; sys.exit(sys.version_info < (3, 8))' </dev/null >/dev/null 2>&1 || continue
+    printf '%s' "$path"
+    exit 0
+done
+exit 1
+"#;
+
+/// Where a Python may be: that of the distribution first, since its packages have the modules that Ansible's need.
+const PYTHONS: [&str; 11] = [
+    "/usr/bin/python3",
+    "/usr/libexec/platform-python",
+    "python3",
+    "python3.14",
+    "python3.13",
+    "python3.12",
+    "python3.11",
+    "python3.10",
+    "python3.9",
+    "python3.8",
+    "/usr/local/bin/python3",
+];
+
+/// The most that is copied from a host or to it at once.
+const LARGEST: u64 = 1 << 30;
+
+/// The Pythons that run on hosts and are idle, and where each host has its own.
+#[derive(Default)]
+struct Pythons {
+    idle: Mutex<HashMap<String, Vec<Python>>>,
+    found: Mutex<HashMap<String, String>>,
+}
+
+/// The host of a task.
+pub(super) struct OnHost<'c> {
+    name: &'c str,
+    scope: &'c dyn Scope,
+    probe: &'c Probe,
+    change: Option<&'c Change>,
+    ansible: &'c Ansible,
+    pythons: Arc<Pythons>,
+    interpreter: String,
+    /// Why the host was lost or refused something, if it was.
+    lost: Mutex<Option<Failure>>,
+}
+
+impl<'c> OnHost<'c> {
+    /// Finds the host's Python.
+    ///
+    /// # Errors
+    /// When it has none.
+    pub(super) async fn of(call: &'c Call<'_>, ansible: &'c Ansible) -> Result<Self, Failure> {
+        let pythons = call.fleet.kept().of::<Pythons>();
+        // A delegated task runs on another host than the one it works for.
+        let interpreter = python(call.fleet, call.probe.host().name(), &call.probe, call.module).await?;
+        let name = call.host;
+        let change = call.change.as_ref();
+        let lost = Mutex::default();
+        Ok(Self { name, scope: call.scope, probe: &call.probe, change, ansible, pythons, interpreter, lost })
+    }
+
+    /// The path of the host's Python.
+    pub(super) fn interpreter(&self) -> &str {
+        &self.interpreter
+    }
+
+    /// Whether the host is this machine.
+    pub(super) fn is_here(&self) -> bool {
+        self.probe.host().place() == Target::HERE
+    }
+
+    /// Returns why the host was lost, if it was: Ansible only passes on what it was told.
+    pub(super) fn lost(&self) -> Option<Failure> {
+        self.lost.lock().take()
+    }
+
+    /// Notes why something failed, for the task's own result.
+    fn not_done(&self, failure: Failure) -> NotDone {
+        let msg = failure.msg.clone();
+        let fault = failure.fault;
+        if matches!(fault, Fault::Failed | Fault::Refused) {
+            return NotDone::Refused(msg);
+        }
+        *self.lost.lock() = Some(failure);
+        NotDone::Unreachable(msg)
+    }
+
+    /// Runs a command line: with permission to change the host, or in a check run, where Ansible's modules change nothing.
+    async fn command(&self, line: &str, stdin: Option<Vec<u8>>) -> Result<Ran, Failure> {
+        let options = RunOptions { stdin, deadline: Some(LONGEST), alone: true, ..RunOptions::default() };
+        Ok(match self.change {
+            Some(change) => change.shell(line, None, options).await?,
+            None => self.probe.run_with(&["/bin/sh", "-c", line], options).await?,
+        })
+    }
+
+    /// Runs a Python module in a Python that stays on the host.
+    async fn module(&self, module: PythonModule) -> Result<Ran, Failure> {
+        let probe = self.change.map_or(self.probe, Change::probe);
+        let key = format!("{} {}", probe.identity(), self.interpreter);
+        // One that was idle may have been ended meanwhile; a new one that ends at once does not work.
+        loop {
+            let idle = self.pythons.idle.lock().get_mut(&key).and_then(Vec::pop);
+            let (mut python, is_new) = match idle {
+                Some(python) if python.is_alive() => (python, false),
+                Some(_) => continue,
+                None => (probe.python(&self.interpreter)?, true),
+            };
+            let data = match python.lacks(&module.archive) {
+                true => {
+                    Some(self.ansible.archive(&module.archive).await.map_err(|trouble| refused(self.name, trouble))?)
+                }
+                false => None,
+            };
+            match python.run(probe, &module, data.as_deref(), LONGEST).await? {
+                Some(ran) => {
+                    self.pythons.idle.lock().entry(key).or_default().push(python);
+                    return Ok(ran);
+                }
+                None if is_new => {
+                    let what = format!("{} ended before it ran a module", self.interpreter);
+                    return Err(Failure::on(Fault::Failed, self.name, what));
+                }
+                None => {}
+            }
+        }
+    }
+
+    async fn copy_there(&self, source: PathBuf, dest: &str) -> Result<(), Failure> {
+        let local = |error: std::io::Error| refused(self.name, format!("{}: {error}", source.display()));
+        let size = tokio::fs::metadata(&source).await.map_err(local)?.len();
+        if size > LARGEST {
+            return Err(refused(self.name, format!("{}: larger than 1 GiB", source.display())));
+        }
+        let bytes = tokio::fs::read(&source).await.map_err(local)?;
+        if let Some(change) = self.change {
+            let path = RemotePath::from_absolute(dest)
+                .ok_or_else(|| refused(self.name, format!("{dest} is not an absolute path")))?;
+            return Ok(change.write(&path, &bytes, &Attributes::default()).await?);
+        }
+        // Into the folder that Ansible's code has made for this task.
+        let ran = self.probe.script("copy a file", r#"cat >"$1""#, &[dest], Some(bytes)).await?;
+        if ran.success() { Ok(()) } else { Err(refused(self.name, ran.words())) }
+    }
+
+    async fn copy_here(&self, source: &str, dest: PathBuf) -> Result<(), Failure> {
+        let file = tokio::fs::File::create(&dest).await;
+        let file = file.map_err(|error| refused(self.name, format!("{}: {error}", dest.display())))?;
+        let streamed = self.probe.stream("read a file", r#"exec cat "$1""#, &[source], file, LONGEST, LARGEST).await?;
+        if streamed.ran.success() { Ok(()) } else { Err(refused(self.name, streamed.ran.words())) }
+    }
+}
+
+impl Host for OnHost<'_> {
+    fn run(&self, command: String, input: Input) -> BoxFuture<'_, Result<Ended, NotDone>> {
+        Box::pin(async move {
+            let ran = match input {
+                Input::Module { archive, script } => self.module(PythonModule { archive, script }).await,
+                Input::Bytes(bytes) => self.command(&command, Some(bytes)).await,
+                Input::Empty => self.command(&command, None).await,
+            };
+            let Ran { rc, stdout, stderr, .. } = ran.map_err(|failure| self.not_done(failure))?;
+            Ok(Ended { rc: rc.into(), stdout, stderr })
+        })
+    }
+
+    fn put(&self, source: PathBuf, dest: String) -> BoxFuture<'_, Result<(), NotDone>> {
+        Box::pin(async move { self.copy_there(source, &dest).await.map_err(|failure| self.not_done(failure)) })
+    }
+
+    fn fetch(&self, source: String, dest: PathBuf) -> BoxFuture<'_, Result<(), NotDone>> {
+        Box::pin(async move { self.copy_here(&source, dest).await.map_err(|failure| self.not_done(failure)) })
+    }
+
+    fn variables(&self, host: Option<&str>) -> Option<Variables> {
+        host.map_or_else(|| Some(unrendered(self.scope)), |host| self.scope.of_host(host))
+    }
+}
+
+/// Returns the host's Python: the one that `ansible_python_interpreter` names, or the first that works.
+///
+/// # Errors
+/// When it has none that the module can run with.
+pub(crate) async fn python(fleet: &dyn Fleet, host: &str, probe: &Probe, module: &str) -> Result<String, Failure> {
+    let pythons = fleet.kept().of::<Pythons>();
+    let named = fleet.var(host, "ansible_python_interpreter");
+    let named = named.as_ref().and_then(serde_json::Value::as_str).filter(|name| !name.starts_with("auto"));
+    let key = format!("{} {}", probe.host().place(), named.unwrap_or_default());
+    if let Some(known) = pythons.found.lock().get(&key) {
+        return Ok(known.clone());
+    }
+    let names = named.map_or_else(|| PYTHONS.to_vec(), |name| vec![name]);
+    let ran = probe.script("find Python", FIND, &names, None).await?;
+    if !ran.success() {
+        let which = named.map_or_else(|| "the host has no Python".to_owned(), |name| format!("`{name}` is no Python"));
+        return Err(refused(host, format!("{which} 3.8 or later, which `{module}` needs: install python3")));
+    }
+    let path = String::from_utf8_lossy(&ran.stdout).into_owned();
+    pythons.found.lock().insert(key, path.clone());
+    Ok(path)
+}

@@ -1,0 +1,35 @@
+//! `ping`: checks that a host is reachable, accepts the login, and runs a command.
+
+use serde_json::{Map, Value};
+
+use crate::events::Fault;
+use crate::transport::BoxFuture;
+
+use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
+use crate::modules::{Call, Failure, Module, Outcome};
+
+/// The table row of `ping`.
+pub const ROW: Row = Row {
+    arguments: &[Argument::new("data", Shape::Text, "the text to return").default("pong")],
+    returns: &[("ping", "the value of `data`")],
+    check: CheckMode::Runs,
+    module: Some(&Ping),
+    ..Row::new("ping", "connects, logs in, becomes the requested user, and returns pong")
+};
+
+struct Ping;
+
+impl Module for Ping {
+    fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
+        Box::pin(async move {
+            // Only running a command shows that `become` works.
+            let ran = call.probe.run(&["true"]).await?;
+            if !ran.success() {
+                return Err(Failure::on(Fault::Failed, call.host, ran.words()));
+            }
+            let mut result = Map::new();
+            result.insert("ping".to_owned(), Value::from(call.text("data").unwrap_or_default()));
+            Ok(Outcome { result, ..Outcome::default() })
+        })
+    }
+}

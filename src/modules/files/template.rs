@@ -1,0 +1,268 @@
+//! `template`: renders a template of the control machine with the host's variables, and copies the result to the host.
+//!
+//! Undefined names are errors; the last newline is kept; white space around blocks is handled as in Ansible (`trim_blocks` on, `lstrip_blocks` off).
+//! In addition to the host's variables, a template sees `ansible_managed`, `template_path`, `template_fullpath`, `template_destpath`, `template_host`
+//! and `template_run_date`.
+//!
+//! Differs from Ansible: no encoding other than UTF-8; without a variable or a setting of that name, `ansible_managed` is `Ansible managed`; `template_uid` and
+//! `template_mtime` are not set, since a file with them would differ between control machines; if `dest` is a folder, the file gets the template's name
+//! unchanged. Otherwise it works like `copy`.
+
+use std::borrow::Cow;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use serde_json::Value;
+
+use crate::ansible::{Ansible, Variables};
+use crate::events::Fault;
+use crate::inventory::{Node, NodeValue, Place, Problem, Source, Vault, looks, truth};
+use crate::playbook::{Scope, Templates, Variable};
+use crate::transport::BoxFuture;
+
+use crate::modules::contract::row::{Argument, RoleFile, Row, Shape, joined};
+use crate::modules::files::copy::{self, DEST, RETRY, RETURNS, SHARED, destination};
+use crate::modules::writing::attributes::{Wanted, check_written};
+use crate::modules::writing::deliver::{Content, Delivery, deliver_over};
+use crate::modules::writing::{encrypted, local};
+use crate::modules::{Call, Failure, Module, Outcome};
+
+/// The arguments that set Jinja's delimiters, with its own ones.
+const DELIMITERS: [(&str, &str); 6] = [
+    ("variable_start_string", "{{"),
+    ("variable_end_string", "}}"),
+    ("block_start_string", "{%"),
+    ("block_end_string", "%}"),
+    ("comment_start_string", "{#"),
+    ("comment_end_string", "#}"),
+];
+
+/// The table row of `template`.
+pub const ROW: Row = Row {
+    arguments: &joined::<24>(
+        &[
+            Argument::new("src", Shape::Path, "the local template").required(),
+            DEST,
+            Argument::new("newline_sequence", Shape::Text, "the line ending")
+                .choices(&["\\n", "\\r", "\\r\\n", "\n", "\r", "\r\n"])
+                .default("\n"),
+            Argument::new("trim_blocks", Shape::Bool, "remove the newline after a block").default("yes"),
+            Argument::new("lstrip_blocks", Shape::Bool, "remove white space before a block").default("no"),
+            Argument::new("variable_start_string", Shape::Text, "what begins a variable, instead of `{{`"),
+            Argument::new("variable_end_string", Shape::Text, "what ends a variable, instead of `}}`"),
+            Argument::new("block_start_string", Shape::Text, "what begins a block, instead of `{%`"),
+            Argument::new("block_end_string", Shape::Text, "what ends a block, instead of `%}`"),
+            Argument::new("comment_start_string", Shape::Text, "what begins a comment, instead of `{#`"),
+            Argument::new("comment_end_string", Shape::Text, "what ends a comment, instead of `#}`"),
+        ],
+        &SHARED,
+    ),
+    returns: RETURNS,
+    preflight_local: Some(preflight),
+    role_files: &[RoleFile::new("src", "templates")],
+    begins_anew: RETRY,
+    module: Some(&Template),
+    ..Row::new("template", "renders a template and copies it to the host")
+};
+
+/// The variables that a template sees in addition to the host's.
+pub const OWN: [&str; 6] = [
+    "ansible_managed",
+    "template_path",
+    "template_fullpath",
+    "template_destpath",
+    "template_host",
+    "template_run_date",
+];
+
+struct Template;
+
+impl Module for Template {
+    fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
+        Box::pin(async move {
+            let wanted = Wanted::of(&call)?;
+            let path = local::find(call.playbook_dir, "templates", call.text("src").unwrap_or_default())?;
+            let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+            let text = read(&path).map_err(|why| Failure::new(Fault::Failed, why))?;
+            let source =
+                call.templates.vault().source(Source::new(&path, text)).map_err(|problem| failure(&problem))?;
+            let (dest, there) = destination(&call, name).await?;
+            let filled = fill(&call, &source, dest.as_str())?.into_bytes();
+            let shown_source = Some(path.display().to_string());
+            let content = match source.is_secret() {
+                true => Content::Decrypted { bytes: filled.into(), mode: None },
+                false => Content::Bytes(filled),
+            };
+            let mut diff = Vec::new();
+            let order = Delivery { dest, content, wanted: &wanted, replace: call.flag("force"), shown_source };
+            let done = deliver_over(&call, order, there, &mut diff).await?;
+            Ok(Outcome { changed: done.changed, result: done.result, diff, ..Outcome::default() })
+        })
+    }
+}
+
+fn preflight(args: &Node, dir: &Path) -> Vec<Problem> {
+    let mut problems = check_written(args, &["dest"]);
+    problems.extend(source(args, dir).and_then(Result::err));
+    problems
+}
+
+/// Returns what is wrong with the syntax of the template file that a task names, if it is known before the run.
+pub(crate) fn malformed(row: &Row, args: &Node, dir: &Path, templates: &Templates) -> Option<Problem> {
+    if row.name != ROW.name {
+        return None;
+    }
+    let place = source(args, dir)?.ok()?;
+    templates.check_file(&place.source.text, &place).err()
+}
+
+/// Finds a source of `template` or `copy` that no password opens, if the task names it literally.
+pub(crate) fn locked_source(row: &Row, args: &Node, dir: &Path, vault: &Vault) -> Option<Problem> {
+    let decrypts = written_flag(args, "decrypt").unwrap_or(true) && !written_flag(args, "remote_src").unwrap_or(false);
+    let folder = match row.name {
+        name if name == copy::ROW.name && decrypts => "files",
+        name if name == ROW.name => "templates",
+        _ => return None,
+    };
+    encrypted::locked(args, folder, dir, vault)
+}
+
+/// Returns a bool argument, if it is known before the run.
+fn written_flag(args: &Node, key: &str) -> Option<bool> {
+    match &args.get(key)?.value {
+        NodeValue::Bool(value) => Some(*value),
+        NodeValue::String(text, _) => truth(text),
+        _ => None,
+    }
+}
+
+/// Returns the template file that the arguments name, if it is known before the run, or what is wrong with it.
+#[must_use]
+pub fn source(args: &Node, dir: &Path) -> Option<Result<Place, Problem>> {
+    let path = match local::written(args, "src", "templates", dir, false)? {
+        Ok(path) => path,
+        Err(problem) => return Some(Err(problem)),
+    };
+    let named = args.get("src")?;
+    let size = |read: &Result<Arc<Source>, String>| read.as_ref().map_or(0, |source| source.text.len());
+    let read = looks::weighed(&path, |path| read(path).map(|text| Source::new(path, text)), size);
+    let usual = read.and_then(|source| match with_usual_delimiters(args, &source.text)? {
+        Cow::Borrowed(_) => Ok(source),
+        Cow::Owned(text) => Ok(Source::new(&path, text)),
+    });
+    Some(usual.map(|source| Place::new(&source, 0, source.text.len())).map_err(|why| Problem::new(&named.place, why)))
+}
+
+/// Returns a template as the checks before the run read it: with Jinja's own delimiters instead of those that the task or the first line sets.
+fn with_usual_delimiters<'t>(args: &Node, text: &'t str) -> Result<Cow<'t, str>, String> {
+    let set = DELIMITERS.iter().filter_map(|(name, _)| Some(format!("{name}: '{}'", args.get(name)?.as_str()?)));
+    let set: Vec<String> = set.collect();
+    if set.is_empty() || text.starts_with("#jinja2:") {
+        return Templates::usual_delimiters(text);
+    }
+    let made = Templates::usual_delimiters(&format!("#jinja2: {}\n{text}", set.join(", "))).map(Cow::into_owned)?;
+    Ok(Cow::Owned(made.split_once('\n').map(|(_, body)| body.to_owned()).unwrap_or_default()))
+}
+
+fn read(path: &Path) -> Result<String, String> {
+    let bytes = std::fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
+    String::from_utf8(bytes).map_err(|_| format!("{} is not UTF-8 text", path.display()))
+}
+
+fn failure(problem: &Problem) -> Failure {
+    let help = problem.help.as_ref().map(|help| format!("\n{help}")).unwrap_or_default();
+    Failure::new(Fault::Failed, format!("{problem}{help}"))
+}
+
+fn fill(call: &Call<'_>, source: &Arc<Source>, dest: &str) -> Result<String, Failure> {
+    let text = source.text.as_str();
+    let place = Place::new(source, 0, text.len());
+    let scope = WithTemplate { scope: call.scope, own: own_variables(&source.name, dest) };
+    let header = header(call);
+    // The first line of the file overrides the task's arguments.
+    let filled = if header.is_empty() || text.starts_with("#jinja2:") {
+        call.templates.file(text, &place, &scope)
+    } else {
+        call.templates.file(&format!("{header}{text}"), &place, &scope)
+    };
+    let filled = filled.map_err(|problem| failure(&problem))?;
+    // Jinja makes all line endings the same.
+    let filled = filled.replace("\r\n", "\n");
+    let newline = call.text("newline_sequence").unwrap_or("\n").replace("\\r", "\r").replace("\\n", "\n");
+    Ok(if newline == "\n" { filled } else { filled.replace('\n', &newline) })
+}
+
+/// Returns the task's layout settings as the header line of a template file; empty if they are the defaults.
+fn header(call: &Call<'_>) -> String {
+    let trim = call.flag("trim_blocks");
+    let strip = call.flag("lstrip_blocks");
+    let own = |(name, usual): &(&str, &str)| {
+        call.text(name).filter(|own| own != usual).map(|own| format!(", {name}: '{own}'"))
+    };
+    let delimiters: String = DELIMITERS.iter().filter_map(own).collect();
+    if trim && !strip && delimiters.is_empty() {
+        return String::new();
+    }
+    let word = |flag| if flag { "True" } else { "False" };
+    format!("#jinja2: trim_blocks: {}, lstrip_blocks: {}{delimiters}\n", word(trim), word(strip))
+}
+
+fn own_variables(path: &Path, dest: &str) -> Vec<(&'static str, Value)> {
+    let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+    let path = Value::from(path.display().to_string());
+    let now = jiff::Zoned::now().strftime("%Y-%m-%d %H:%M:%S").to_string();
+    let values = [
+        Value::from("Ansible managed"),
+        path.clone(),
+        path,
+        Value::from(dest),
+        Value::from(host.trim()),
+        Value::from(now),
+    ];
+    OWN.into_iter().zip(values).collect()
+}
+
+/// The host's variables and those about the template itself; the operator may set `ansible_managed`.
+struct WithTemplate<'a> {
+    scope: &'a dyn Scope,
+    own: Vec<(&'static str, Value)>,
+}
+
+impl Scope for WithTemplate<'_> {
+    fn get(&self, name: &str) -> Option<Variable> {
+        let own = || self.own.iter().find(|(known, _)| *known == name).map(|(_, value)| Variable::Data(value.clone()));
+        if name == "ansible_managed" {
+            self.scope.get(name).or_else(own)
+        } else {
+            own().or_else(|| self.scope.get(name))
+        }
+    }
+
+    fn names(&self) -> Vec<String> {
+        let own = self.own.iter().map(|(name, _)| (*name).to_owned());
+        self.scope.names().into_iter().chain(own).collect()
+    }
+
+    fn folders(&self) -> Vec<PathBuf> {
+        self.scope.folders()
+    }
+
+    fn hosts(&self, pattern: &str) -> Option<Vec<String>> {
+        self.scope.hosts(pattern)
+    }
+
+    fn ansible(&self) -> Option<&Ansible> {
+        self.scope.ansible()
+    }
+
+    fn of_host(&self, name: &str) -> Option<Variables> {
+        self.scope.of_host(name)
+    }
+
+    fn decrypted(&self, text: &str) -> Option<Result<String, String>> {
+        self.scope.decrypted(text)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,8 @@
+//! What the modules share that write files on hosts.
+
+pub(crate) mod attributes;
+pub(crate) mod deliver;
+pub(crate) mod editing;
+pub(crate) mod encrypted;
+pub(crate) mod host_paths;
+pub(crate) mod local;
