@@ -3,15 +3,18 @@
 //! The library is built in layers; a module may only import from its own layer or from lower ones. `docs/ARCHITECTURE.md` describes
 //! them, and `tests/architecture.rs` enforces them.
 
-pub mod ansible;
 pub mod cli;
 pub mod engine;
-pub mod etcd;
-pub mod events;
-pub mod inventory;
-pub mod journal;
-pub mod modules;
-pub mod playbook;
-pub mod remote;
-pub mod report;
-pub mod transport;
+
+#[doc(inline)]
+pub use quorate_hosts::{remote, transport};
+#[doc(inline)]
+pub use quorate_language::{ansible, inventory, playbook};
+#[doc(inline)]
+pub use quorate_modules::{self as modules, etcd_rules as etcd};
+#[doc(inline)]
+pub use quorate_record::{events, journal, report};
+
+#[cfg(test)]
+#[path = "../tests/support/program.rs"]
+mod program;

@@ -10,6 +10,8 @@
 
 #[path = "architecture/former_names.rs"]
 mod former_names;
+#[path = "architecture/graph.rs"]
+mod graph;
 #[path = "architecture/phrases.rs"]
 mod phrases;
 #[path = "architecture/rust_text.rs"]
@@ -51,7 +53,20 @@ fn nothing_wrong(faults: impl IntoIterator<Item = Fault>) {
 #[test]
 fn imports_only_go_down() {
     nothing_wrong(files_under("src").iter().flat_map(walls::imports));
-    nothing_wrong(files_under("src").iter().flat_map(walls::imports_of_etcd));
+}
+
+#[test]
+fn rooms_import_only_those_before_them_and_no_circle_is_new() {
+    let files = files_under("src");
+    let graph = graph::of(&files);
+    nothing_wrong(files.iter().filter_map(walls::outside_of_rooms));
+    nothing_wrong(walls::imports_of_rooms(&graph));
+    nothing_wrong(walls::circles(&graph, include_str!("architecture/circles.txt")));
+}
+
+#[test]
+fn the_next_step_of_a_failure_is_a_field() {
+    nothing_wrong(files_under("src").iter().flat_map(walls::steps_in_sentences));
 }
 
 #[test]
@@ -87,11 +102,10 @@ fn documentation_and_messages_contain_no_odd_phrases() {
 fn every_folder_is_on_the_map() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let map = fs::read_to_string(root.join("docs/ARCHITECTURE.md")).unwrap();
-    let folders = fs::read_dir(root.join("src")).unwrap().map(|entry| entry.unwrap().path());
-    let names: Vec<String> = folders
-        .filter(|path| path.is_dir())
-        .map(|path| path.file_name().unwrap().to_str().unwrap().to_owned())
-        .collect();
+    let files = files_under("src");
+    let mut names: Vec<String> =
+        files.iter().filter_map(|file| walls::folder_of(&file.path)).map(str::to_owned).collect();
+    names.dedup();
     assert!(names.len() >= 10, "src has lost its folders: {names:?}");
     nothing_wrong(walls::unmapped(&names, &map));
 }

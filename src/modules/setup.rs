@@ -28,9 +28,9 @@ use crate::inventory::{Node, Problem, matches};
 use crate::remote::RunOptions;
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::arguments::is_template;
-use crate::modules::contract::row::{Argument, CheckMode, Retry, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::arguments::is_template;
+use crate::contract::row::{Argument, CheckMode, Retry, Row, Shape};
+use crate::{Call, Failure, Module, Outcome};
 use texts::HostTexts;
 
 const QUESTION: &str = include_str!("setup/facts.sh");

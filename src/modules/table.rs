@@ -5,23 +5,23 @@ use std::sync::LazyLock;
 
 use crate::playbook::Vocabulary;
 
-use crate::modules::commands::{command, get_url, git, ping, raw, script, shell, uri, wait_for, wait_for_connection};
-use crate::modules::control::{
+use crate::commands::{command, get_url, git, ping, raw, script, shell, uri, wait_for, wait_for_connection};
+use crate::control::{
     add_host, assert, async_status, debug, fail, include, meta, pause, set_fact, set_stats, validate_argument_spec,
 };
-use crate::modules::files::{
+use crate::files::{
     assemble, blockinfile, copy, fetch, file, ini_file, lineinfile, replace, slurp, stat, tempfile, template, unarchive,
 };
-use crate::modules::firewalls::{firewalld, iptables, seboolean, ufw};
-use crate::modules::guards::{guard_facts, guard_status, lock, receipts};
-use crate::modules::packages::{
+use crate::firewalls::{firewalld, iptables, seboolean, ufw};
+use crate::guards::{guard_facts, guard_status, lock, receipts};
+use crate::packages::{
     apt, apt_key, apt_repository, deb822_repository, debconf, dnf, package, package_facts, pip, yum_repository,
 };
-use crate::modules::system::{
+use crate::system::{
     alternatives, authorized_key, cron, getent, group, hostname, known_hosts, locale_gen, modprobe, mount, reboot,
     service_facts, sysctl, systemd, timezone, user,
 };
-use crate::modules::{Row, etcd, setup};
+use crate::{Row, etcd, setup};
 
 /// All modules; add a line here for a new one.
 pub const ROWS: &[Row] = &[
@@ -85,7 +85,7 @@ pub const ROWS: &[Row] = &[
     shell::ROW,
     slurp::ROW,
     stat::ROW,
-    crate::modules::files::find::ROW,
+    crate::files::find::ROW,
     sysctl::ROW,
     systemd::ROW,
     tempfile::ROW,
@@ -129,7 +129,7 @@ static BY_NAME: LazyLock<HashMap<&str, &Row>> = LazyLock::new(|| {
 /// Finds a module by name or alias. A full name, with a collection, is that of a module that only an installed ansible-core has.
 #[must_use]
 pub fn find(name: &str) -> Option<&'static Row> {
-    BY_NAME.get(name).copied().or_else(|| name.contains('.').then_some(&crate::modules::commands::foreign::ROW))
+    BY_NAME.get(name).copied().or_else(|| name.contains('.').then_some(&crate::commands::foreign::ROW))
 }
 
 /// Returns the module names that a playbook may use.

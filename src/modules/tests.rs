@@ -9,14 +9,14 @@ use std::time::Duration;
 use secrecy::SecretString;
 use serde_json::{Map, Value};
 
+use crate::contract::arguments::complete;
+use crate::contract::row::{CheckMode, Row};
 use crate::events::Kind;
 use crate::inventory::{Node, Problem, Source, Vault, from_yaml};
-use crate::modules::contract::arguments::complete;
-use crate::modules::contract::row::{CheckMode, Row};
-use crate::modules::{Call, Failure, Fleet, Kept, Outcome};
 use crate::playbook::{Scope, Templates, Variable};
 use crate::remote::{Change, Permit, Probe, RemoteHost};
 use crate::transport::{BoxFuture, LocalSession};
+use crate::{Call, Failure, Fleet, Kept, Outcome};
 
 /// This machine as the host `h1`, with one folder for both sides.
 pub(crate) struct Bench {
@@ -97,7 +97,7 @@ impl Bench {
 
     /// Creates a program that is found first.
     pub(crate) fn program(&self, name: &str, text: &str) {
-        crate::remote::tests::install("/dev/stdin", &self.path(&format!("bin/{name}")), text);
+        crate::program::install("/dev/stdin", &self.path(&format!("bin/{name}")), text);
     }
 
     pub(crate) fn read(&self, name: &str) -> String {

@@ -20,8 +20,8 @@ mod cli_inventory {
 
 mod engine {
     use quorate::engine::{
-        Gathering, Interrupt, Means, Operator, Options, Planned, Run, Tags, Wish, extra_vars, extra_vars_with,
-        window_end, window_of_day,
+        Gathering, Interrupt, Means, Operator, Options, Planned, Run, StopRequest, Tags, Wish, extra_vars,
+        extra_vars_with, window_end, window_of_day,
     };
 }
 
@@ -65,16 +65,17 @@ mod etcd_since {
 
 mod events {
     use quorate::events::{
-        Backup, Changed, Counters, Defragmented, Diff, Downgraded, Emitter, Event, Fault, Halt, Kind, Owed, PathStep,
-        Rolled, Seen, Sink, SinkError, Standing, State, Status, TaskFailure, ToCome, Upgraded, Verdict, remaining,
+        Backup, Cause, Changed, Counters, Defragmented, Diff, Downgraded, Emitter, Event, Fault, Halt, Kind, Owed,
+        PathStep, Phase, Rolled, Seen, Sink, SinkError, Standing, State, Status, TaskFailure, ToCome, Upgraded,
+        Verdict, cause_in, remaining,
     };
 }
 
 mod inventory {
     use quorate::inventory::{
         DEFAULT_ID, Entry, Growth, Host, Inventory, InventoryError, Limit, Node, NodeValue, PatternError, Place,
-        Problem, ScalarStyle, Source, UnknownNames, Vars, Vault, VaultError, VaultKey, VaultKeys, Warning, from_yaml,
-        from_yaml_all, is_encrypted, nearest, read_text, text_of, truth, written_path,
+        Problem, ScalarStyle, Source, Sources, UnknownNames, Vars, Vault, VaultError, VaultKey, VaultKeys, Warning,
+        from_yaml, from_yaml_all, is_encrypted, nearest, read_text, text_of, truth, written_path,
     };
 }
 
@@ -91,8 +92,8 @@ mod journal {
 mod modules {
     use quorate::modules::{
         After, AllGuards, AnyTask, Argument, Ask, Call, CheckMode, Choice, Condition, Failure, Fleet, Guard, Guards,
-        Kept, Module, NamedBy, NeedsTurn, OnHost, Outcome, RoleFile, Row, Script, Shape, Signs, Stops, Wish, find,
-        vocabulary,
+        Kept, Module, NamedBy, NeedsTurn, OnHost, Outcome, PermissionRequest, RoleFile, Row, Script, Shape, Signs,
+        Stops, Wish, find, vocabulary,
     };
 }
 
@@ -406,10 +407,10 @@ mod modules_yum_repository {
 
 mod playbook {
     use quorate::playbook::{
-        Block, Directives, Expression, Gathering, Handler, HostOrder, Include, Included, Item, LookupError,
-        LoopControl, Play, Playbook, Prompt, Ready, Role, Rolling, SHIPPED, Scope, Search, Shipped, Task, TaskOrder,
-        Templates, Variable, Vocabulary, flat, from_source, included_role, included_tasks, included_vars, key_values,
-        read, read_anyway, was_called,
+        Block, Directives, EngineValue, Expression, Gathering, Handler, HostOrder, Include, Included, Item,
+        LookupError, LoopControl, Parser, Play, Playbook, Prompt, Ready, Role, Rolling, SHIPPED, Scope, Search,
+        Shipped, Task, TaskOrder, Templates, TextKind, Variable, Vocabulary, flat, from_source, included_role,
+        included_tasks, included_vars, key_values, read, read_anyway, was_called,
     };
 }
 

@@ -125,6 +125,38 @@ pub(crate) fn imports(code: &str, depth: usize) -> Vec<(usize, String)> {
     found
 }
 
+/// Returns all paths of two or more names, with `a::{b, c}` taken apart.
+pub(crate) fn paths(code: &str) -> Vec<Vec<String>> {
+    let mut found = Vec::new();
+    let mut rest = code;
+    while let Some(start) = rest.find(char::is_alphabetic) {
+        rest = tree(&rest[start..], Vec::new(), &mut found);
+    }
+    found
+}
+
+/// Adds the paths at the start of the text, each behind `path`, and returns the rest of the text.
+fn tree<'t>(text: &'t str, mut path: Vec<String>, found: &mut Vec<Vec<String>>) -> &'t str {
+    let mut rest = text.trim_start();
+    if rest.starts_with('{') {
+        while !rest.starts_with('}') {
+            rest = tree(&rest[1..], path.clone(), found);
+            rest = &rest[rest.find([',', '}']).unwrap()..];
+        }
+        return &rest[1..];
+    }
+    let name = word(rest);
+    let is_path = !path.is_empty() && (!name.is_empty() || rest.starts_with('*'));
+    rest = &rest[name.len()..];
+    path.push(name);
+    let more = rest.strip_prefix("::").filter(|more| !more.starts_with('<'));
+    if let Some(more) = more {
+        return tree(more, path, found);
+    }
+    found.extend(is_path.then_some(path));
+    rest
+}
+
 /// Returns the first name of each member of `{a::b, c::{d, e}}`.
 fn group(text: &str) -> Vec<String> {
     let mut names = Vec::new();

@@ -365,11 +365,11 @@ impl Inject {
 
 /// Faults of the matrix that no cell covers: the fault, and the file with its tests.
 pub(crate) const ELSEWHERE: [(&str, &str, &str); 6] = [
-    ("F12", "names fail or change; hosts of a lab have none", "src/transport/ssh/addresses.rs"),
+    ("F12", "names fail or change; hosts of a lab have none", "src/hosts/transport/ssh/addresses.rs"),
     ("F24", "a host key that is not known", "tests/fault_scenarios/host_keys.rs"),
     ("F27", "a backup with a byte that is another one", "src/modules/etcd/restore/archive.rs"),
     ("F43", "a certificate that is over or ends soon", "tests/roll/secured.rs"),
-    ("F52", "a way that leaves out a minor, leads down or is known to be bad", "src/etcd/hop.rs"),
+    ("F52", "a way that leaves out a minor, leads down or is known to be bad", "src/modules/etcd_rules/hop.rs"),
     ("F55", "the end of a maintenance transaction", "tests/engine/until.rs"),
 ];
 

@@ -1,7 +1,7 @@
 //! What is refused before anything is changed: exit code 3, the reason in words, and every host as it was. Most cases are in tests/refusals,
 //! where each also runs in memory; those here need a real program, or a cluster that no recording has.
 //!
-//! Cases that no lab can show are tested on recorded answers in `src/etcd/`: two members that report themselves healthy but name different
+//! Cases that no lab can show are tested on recorded answers in `src/modules/etcd_rules/`: two members that report themselves healthy but name different
 //! leaders, and 2.0.2, of which there is no binary; 2.0.0 takes its place here.
 
 use std::fs;

@@ -43,7 +43,7 @@ fn passwords_are_tried_in_the_order_of_ansible() {
 fn read_from(name: &str, text: &str, mode: u32, id: &str) -> Result<String, String> {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join(name);
-    crate::remote::tests::install("/dev/stdin", &path, text);
+    crate::program::install("/dev/stdin", &path, text);
     fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();
     let keys = read(&[Origin::parse(&format!("{id}@{}", path.display()))], false, false);
     match keys.keys.first() {

@@ -31,7 +31,7 @@ impl<'r> BeforePlay<'r> {
     }
 
     /// Returns the variables of each host of the play.
-    pub(crate) fn scopes(&self) -> impl Iterator<Item = HostScope<'_>> {
+    pub(super) fn scopes(&self) -> impl Iterator<Item = HostScope<'_>> {
         self.planned.hosts.iter().map(|host| self.scope(host))
     }
 }

@@ -5,7 +5,7 @@ use crate::modules::foreign;
 use crate::playbook::{Directives, Task};
 
 /// Returns why the task's module cannot run on any host.
-pub(crate) fn no_module(task: &Task) -> Option<Problem> {
+pub(super) fn no_module(task: &Task) -> Option<Problem> {
     task.missing.clone().or_else(|| unsupported(task))
 }
 
@@ -15,6 +15,6 @@ fn unsupported(task: &Task) -> Option<Problem> {
 }
 
 /// Whether a condition or a loop may skip the task; `chain` has the directives that apply to it.
-pub(crate) fn may_be_skipped(task: &Task, chain: &[&Directives]) -> bool {
+pub(super) fn may_be_skipped(task: &Task, chain: &[&Directives]) -> bool {
     task.is_conditional() || chain.iter().any(|directives| !directives.when.is_empty())
 }

@@ -10,7 +10,7 @@ use crate::playbook::{Play, Task};
 use super::before_play::BeforePlay;
 
 /// Gives the plays that gather facts their first task. Finds problems with `gather_facts:` and the keywords beside it.
-pub(crate) fn plan(run: &mut Run) -> Vec<Problem> {
+pub(super) fn plan(run: &mut Run) -> Vec<Problem> {
     let known: &Run = run;
     let plays = known.each_play();
     let wanted: Vec<Result<bool, Problem>> = plays.map(|(play, planned)| gathers(known, play, planned)).collect();

@@ -23,7 +23,7 @@ pub(crate) fn guards_of(options: &Options, inventory: &Inventory) -> (AllGuards,
 }
 
 /// Returns a warning for each place in the playbook that describes guards. They belong to hosts and not to plays, so only the inventory is read.
-pub(crate) fn misplaced_guards(run: &Run) -> Vec<String> {
+pub(super) fn misplaced_guards(run: &Run) -> Vec<String> {
     let name = described::VARIABLE;
 
     let files = run.plays.iter().flat_map(|planned| planned.files.known.values());

@@ -14,7 +14,7 @@ const NO_TIME_LIMIT: &str = "its work on the host would continue unobserved; its
 const MUST_SUCCEED: &str = "its failure must stop the run before the next member is touched";
 
 /// Static check of such tasks and handlers.
-pub(crate) fn on_paper(play: &Play) -> Vec<Problem> {
+pub(super) fn on_paper(play: &Play) -> Vec<Problem> {
     let mut problems = Vec::new();
     each_with_directives(play, &mut |task, chain| problems.extend(one(task, chain)));
     problems

@@ -238,7 +238,7 @@ fn key(place: &Place) -> (usize, usize) {
 }
 
 /// Returns all names that any host or play defines.
-pub(crate) fn defined_names(run: &Run) -> BTreeSet<String> {
+fn defined_names(run: &Run) -> BTreeSet<String> {
     let mut names: BTreeSet<String> = run.vars.values().flat_map(|vars| vars.keys().cloned()).collect();
     names.extend(run.options.extra.iter().map(|entry| entry.key.clone()));
     let roles = run.playbook.plays.iter().flat_map(Play::all_roles);

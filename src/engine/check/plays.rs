@@ -16,7 +16,7 @@ use crate::playbook::{HostOrder, Play};
 use super::variable_files::files_of_play;
 
 /// Finds the hosts of each play.
-pub(crate) fn plan(run: &Run) -> Result<(Vec<Planned>, Vec<String>), Vec<Problem>> {
+pub(super) fn plan(run: &Run) -> Result<(Vec<Planned>, Vec<String>), Vec<Problem>> {
     let mut problems = Vec::new();
     let mut found = Vec::new();
     let mut plays = Vec::new();
@@ -49,12 +49,7 @@ pub(crate) fn planned_again(run: &Run, play: &Play) -> Result<Planned, Problem> 
     problems.into_iter().next().map_or(Ok(planned), Err)
 }
 
-pub(crate) fn plan_play(
-    run: &Run,
-    play: &Play,
-    limit: Option<&Limit>,
-    found: &mut Vec<Warning>,
-) -> Result<Planned, Problem> {
+fn plan_play(run: &Run, play: &Play, limit: Option<&Limit>, found: &mut Vec<Warning>) -> Result<Planned, Problem> {
     let store = Store::default();
     let lists = Lists::default();
     let files = VarsFiles::default();
@@ -81,7 +76,7 @@ pub(crate) fn plan_play(
 }
 
 /// Returns the folder of the playbook that contains a play. One that comes with the program has none.
-pub(crate) fn folder_of(run: &Run, play: &Play) -> PathBuf {
+fn folder_of(run: &Run, play: &Play) -> PathBuf {
     let file = &play.place.source.name;
     match file.parent() {
         Some(parent) if *file != run.options.playbook && file.is_file() => Path::new(".").join(parent),

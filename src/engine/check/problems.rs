@@ -24,13 +24,13 @@ impl Findings {
         self.problems.iter().chain(&self.doubts).map(|problem| problem.place.to_string()).collect()
     }
 
-    pub(crate) fn append(&mut self, other: Self) {
+    pub(super) fn append(&mut self, other: Self) {
         self.problems.extend(other.problems);
         self.doubts.extend(other.doubts);
     }
 
     /// Keeps only the first of findings with the same place and message.
-    pub(crate) fn remove_repeated(&mut self) {
+    pub(super) fn remove_repeated(&mut self) {
         let mut seen = HashSet::new();
         self.problems.retain(|problem| seen.insert(problem.to_string()));
         self.doubts.retain(|doubt| seen.insert(doubt.to_string()));
@@ -38,7 +38,7 @@ impl Findings {
 }
 
 /// Returns a line of help with the known name that is nearest to a misspelt one.
-pub(crate) fn did_you_mean<'k>(name: &str, known: impl IntoIterator<Item = &'k str>) -> Option<String> {
+pub(super) fn did_you_mean<'k>(name: &str, known: impl IntoIterator<Item = &'k str>) -> Option<String> {
     nearest(name, known).map(|near| format!("did you mean `{near}`?"))
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn with_help(problem: &Problem) -> String {
 }
 
 /// Returns the problem with a keyword that a task's module does not allow.
-pub(crate) fn not_allowed(task: &Task, place: &Place, keyword: &str, why: &str) -> Problem {
+pub(super) fn not_allowed(task: &Task, place: &Place, keyword: &str, why: &str) -> Problem {
     let message = format!("`{keyword}` is not allowed on `{}`", task.module);
     Problem::new(place, message).help(why).related(&task.module_place, "called here")
 }

@@ -66,7 +66,7 @@ fn replace(role: &Role, file: &RoleFile, value: &mut Value) {
 }
 
 /// Replaces the name of a local file in arguments as written by the path of the role's file, for checks before the run.
-pub(crate) fn in_written(row: &Row, role: Option<&Role>, args: &mut Node) {
+pub(super) fn in_written(row: &Row, role: Option<&Role>, args: &mut Node) {
     let Some(role) = role else { return };
     if matches!(args.get("remote_src").map(|node| &node.value), Some(NodeValue::Bool(true))) {
         return;

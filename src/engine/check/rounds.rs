@@ -14,7 +14,7 @@ use super::before_play::BeforePlay;
 use super::set_by_tasks::SetByTasks;
 
 /// Finds values that are not lists and depend on no task or fact. Text from `-e` is the likely cause.
-pub(crate) fn on_paper(run: &Run) -> Vec<Problem> {
+pub(super) fn on_paper(run: &Run) -> Vec<Problem> {
     run.each_play().filter_map(|(play, planned)| in_play(run, play, planned)).collect()
 }
 
@@ -36,7 +36,7 @@ fn in_play(run: &Run, play: &Play, planned: &Planned) -> Option<Problem> {
 }
 
 /// Whether a value depends on one of the names in `late`, directly or through the variables that it uses.
-pub(crate) fn depends_on(run: &Run, node: &Node, scope: &HostScope<'_>, late: &SetByTasks) -> bool {
+fn depends_on(run: &Run, node: &Node, scope: &HostScope<'_>, late: &SetByTasks) -> bool {
     let mut open = vec![node.clone()];
     let mut seen = BTreeSet::new();
     while let Some(node) = open.pop() {

@@ -41,7 +41,7 @@ pub(crate) fn problems(run: &Run) -> (Vec<Problem>, Option<String>) {
 
 /// Static check of the route to a host. Variables that cannot be rendered yet are checked during the run. `unchecked` gets the names of settings
 /// that ask to trust any host key.
-pub(crate) fn on_paper(scope: &HostScope<'_>, unchecked: &mut BTreeSet<String>) -> Option<Problem> {
+pub(super) fn on_paper(scope: &HostScope<'_>, unchecked: &mut BTreeSet<String>) -> Option<Problem> {
     for name in scope.names_that(is_of_connection) {
         if let Some(Variable::Source(node)) = scope.get(&name)
             && let Some(problem) = scope.run.templates.unreadable(&node)

@@ -64,7 +64,7 @@ pub(crate) fn included(play: &Play, by: &Task, task: &Task, chain: &[&Directives
 }
 
 /// Finds problems with the arguments of a task, including those that it gets by default.
-pub(crate) fn with_defaults(task: &Task, chain: &[&Directives]) -> Vec<Problem> {
+fn with_defaults(task: &Task, chain: &[&Directives]) -> Vec<Problem> {
     let full = modules::find(&task.module).map(|row| defaults::applied(task, row, chain));
     one(full.as_deref().unwrap_or(task))
 }

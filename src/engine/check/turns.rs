@@ -20,7 +20,7 @@ const ITS_OWN: &str = "it may only act on the host whose turn it is";
 
 /// Static check of tasks and handlers that need their host's turn: the play must give them turns, and keywords must not make them act on another
 /// host, more than once, or only for a while.
-pub(crate) fn on_paper(play: &Play) -> Vec<Problem> {
+pub(super) fn on_paper(play: &Play) -> Vec<Problem> {
     let mut problems = Vec::new();
     each_with_directives(play, &mut |task, chain| problems.extend(one(play, task, chain, None)));
     problems

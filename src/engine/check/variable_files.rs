@@ -14,7 +14,7 @@ use crate::playbook::Play;
 use super::before_play::BeforePlay;
 
 /// Finds the encrypted variables files that hosts of the run need and no password opens. Those of other hosts only get a warning.
-pub(crate) fn locked_files(run: &mut Run) -> Vec<Problem> {
+pub(super) fn locked_files(run: &mut Run) -> Vec<Problem> {
     let mut left = run.inventory.locked_files(None);
     let mut needed = Vec::new();
     let hosts = run.plays.iter().flat_map(|play| &play.hosts);
@@ -35,7 +35,7 @@ pub(crate) fn locked_files(run: &mut Run) -> Vec<Problem> {
 }
 
 /// Reads the `vars_files` of every play for every host.
-pub(crate) fn read_vars_files(run: &mut Run) -> Vec<Problem> {
+pub(super) fn read_vars_files(run: &mut Run) -> Vec<Problem> {
     let mut problems = Vec::new();
     let mut all = Vec::new();
     let mut cache: HashMap<PathBuf, Vars> = HashMap::new();
@@ -51,7 +51,7 @@ pub(crate) fn read_vars_files(run: &mut Run) -> Vec<Problem> {
 }
 
 /// Reads the `vars_files` of a play, and returns what is wrong with them.
-pub(crate) fn files_of_play(
+pub(super) fn files_of_play(
     run: &Run,
     play: &Play,
     planned: &Planned,
@@ -72,7 +72,7 @@ pub(crate) fn files_of_play(
     (files, problem)
 }
 
-pub(crate) fn files_of_host(
+fn files_of_host(
     run: &Run,
     play: &Play,
     scope: &HostScope<'_>,

@@ -89,7 +89,7 @@ pub(crate) struct PlayFleet<'f> {
 
 impl<'f> PlayFleet<'f> {
     /// Turns these into the hosts as a guard asks them about their clusters: as root, and connected to as the inventory says.
-    pub(crate) fn as_a_guard(self) -> Self {
+    pub(super) fn as_a_guard(self) -> Self {
         Self { as_root: true, by_inventory: true, ..self }
     }
 
@@ -117,7 +117,7 @@ impl<'f> PlayFleet<'f> {
     }
 
     /// Like `reach`, but does not retry an unreachable host.
-    pub(crate) async fn reach_once(&self, host: &'f str) -> Result<Probe, Failure> {
+    pub(super) async fn reach_once(&self, host: &'f str) -> Result<Probe, Failure> {
         self.reach_with(host, false).await
     }
 

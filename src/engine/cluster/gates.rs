@@ -7,12 +7,12 @@ use futures_util::future::join_all;
 use crate::engine::live::context::Engine;
 use crate::engine::live::members::GUARD;
 use crate::events::{Fault, Kind};
-use crate::modules::{Failure, Fleet as _, OnHost};
+use crate::modules::{Failure, OnHost};
 use crate::remote::{AtGate, GateAnswer, GateOrder, Probe};
 use crate::transport::BoxFuture;
 
 /// Returns the refusal of a task for which no gate would hold.
-pub(crate) fn no_gate(host: &str, units: &[String], why: &str, next: &str) -> Failure {
+pub(super) fn no_gate(host: &str, units: &[String], why: &str, next: &str) -> Failure {
     let what = format!("no gate can hold the stops of {}: {why}", units.join(", "));
     let next = format!("{next}; or set `{GUARD}: none` to go on without a guard");
     Failure::on(Fault::Refused, host, what).with_next(next)
@@ -56,7 +56,7 @@ pub(crate) async fn order(engine: &Engine<'_>, on: &OnHost, order: GateOrder) ->
 }
 
 /// Keeps a gate's answer, and reports stops that the guard was not asked about.
-pub(crate) fn note_answer(engine: &Engine<'_>, host: &str, unit: &str, answer: &GateAnswer) {
+pub(super) fn note_answer(engine: &Engine<'_>, host: &str, unit: &str, answer: &GateAnswer) {
     let mut state = engine.members.state();
     let may_boot = state.may_stop(host, None);
     let may_end = state.may_stop(host, Some(unit));

@@ -89,7 +89,7 @@ async fn lock_hosts(engine: &Engine<'_>, only: Option<&[String]>) -> Result<(), 
 
 /// Takes the locks of these hosts, which run the members of one cluster, in the order of their names. An unreachable host is left out: the guard
 /// decides what that means.
-pub(crate) async fn lock_members(
+pub(super) async fn lock_members(
     engine: &Engine<'_>,
     fleet: &PlayFleet<'_>,
     hosts: &[String],

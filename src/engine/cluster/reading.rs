@@ -80,6 +80,11 @@ impl Reading {
 
     /// Whether the text shows a stop of a member.
     pub(crate) fn stops(&self) -> bool {
-        self.forces || self.effects.shuts_down || self.effects.schedules || !self.members.is_empty()
+        self.stops_now() || self.effects.schedules
+    }
+
+    /// Whether the text shows a stop of a member that is not a scheduled shutdown.
+    pub(crate) fn stops_now(&self) -> bool {
+        self.forces || self.effects.shuts_down || !self.members.is_empty()
     }
 }

@@ -36,7 +36,7 @@ pub(crate) fn after_a_no(fault: Fault) -> &'static str {
 }
 
 /// Returns the halt for a guard that has ended its wait because the run was asked to stop.
-pub(crate) fn gave_up(engine: &Engine<'_>, failure: Failure) -> Halt {
+fn gave_up(engine: &Engine<'_>, failure: Failure) -> Halt {
     match engine.stop_if_asked() {
         Err(halt) if halt.fault == Fault::Stopped => Halt::quoting(failure, &halt.next),
         Err(halt) => halt,
@@ -45,7 +45,7 @@ pub(crate) fn gave_up(engine: &Engine<'_>, failure: Failure) -> Halt {
 }
 
 /// Returns the halt for a stop that waited for the lock of another run. If the run was asked to stop, it no longer waits for the lock.
-pub(crate) fn or_stopped(engine: &Engine<'_>, halt: Halt) -> Halt {
+pub(super) fn or_stopped(engine: &Engine<'_>, halt: Halt) -> Halt {
     match engine.stop_if_asked() {
         Err(stop) if halt.fault == Fault::Locked && stop.fault == Fault::Stopped => {
             Halt { what: format!("asked to stop while waiting: {}", halt.reason()), ..stop }

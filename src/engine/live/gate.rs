@@ -27,7 +27,7 @@ pub(crate) struct Gate {
 }
 
 impl Gate {
-    pub(crate) fn has_stop(&self) -> bool {
+    pub(super) fn has_stop(&self) -> bool {
         matches!(self.last.at, Some(AtGate::Stop | AtGate::HostDown))
     }
 

@@ -50,7 +50,7 @@ impl Loss {
 
 impl HostState {
     /// Returns why the host takes no part in later plays, if so.
-    pub(crate) fn loss(self) -> Option<Loss> {
+    fn loss(self) -> Option<Loss> {
         match self {
             Self::Failed { loss, .. } | Self::Unreachable(loss) | Self::LostEarlier(loss) => Some(loss),
             Self::Active | Self::Ended | Self::Cleared { .. } => None,
@@ -70,7 +70,7 @@ impl HostState {
     }
 
     /// Whether the host was lost by a failure of its own.
-    pub(crate) fn is_to_blame(self) -> bool {
+    pub(super) fn is_to_blame(self) -> bool {
         self.loss().is_some_and(|loss| loss.blame == Blame::Own)
     }
 

@@ -70,12 +70,12 @@ impl Lasting {
     }
 
     /// Whether the host presented a changed or unknown key at the last attempt to connect.
-    pub(crate) async fn shows_another_key(&self) -> bool {
+    pub(super) async fn shows_another_key(&self) -> bool {
         matches!(self.inner.state.lock().await.failure, Some(ConnectError::HostKey { .. }))
     }
 
     /// Closes the connection; the next operation opens a new one.
-    pub(crate) async fn let_go(&self) {
+    pub(super) async fn let_go(&self) {
         let gone = self.inner.state.lock().await.session.take();
         if let Some(session) = gone {
             session.close().await;

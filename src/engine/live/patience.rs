@@ -25,7 +25,7 @@ pub(crate) struct Patience {
 impl Patience {
     /// Waits 1, 2, 4 or 8 s before the next attempt, and returns whether there is one: not after a refused login or host key, and not once the run is to
     /// stop.
-    pub(crate) async fn wait_to_connect(&self, attempt: u32, began: Instant, error: &ConnectError) -> bool {
+    pub(super) async fn wait_to_connect(&self, attempt: u32, began: Instant, error: &ConnectError) -> bool {
         // An unknown host name is usually misspelt, and `ssh` does not retry it either.
         let passing = matches!(error, ConnectError::Unreachable { .. });
         passing && self.wait_for_attempt(attempt, began, &error.to_string()).await

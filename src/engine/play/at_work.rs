@@ -76,7 +76,7 @@ pub(crate) struct EndSender {
 }
 
 impl EndSender {
-    pub(crate) fn send(&self, host: &str, end: HostEnd) {
+    pub(super) fn send(&self, host: &str, end: HostEnd) {
         // Sending fails only if the run has detached from the play.
         let _ = self.to.send(EndMessage { number: self.number, host: host.to_owned(), end });
     }
@@ -98,7 +98,7 @@ impl Default for Work<'_> {
 
 impl<'b> Work<'b> {
     /// Returns the hosts that are running a task, or waiting for other hosts to finish the same task.
-    pub(crate) fn busy(&self) -> BTreeSet<String> {
+    pub(super) fn busy(&self) -> BTreeSet<String> {
         self.tasks.iter().flat_map(|task| &task.task.group.hosts).cloned().collect()
     }
 
@@ -130,7 +130,7 @@ impl<'b> Work<'b> {
     }
 
     /// Waits for tasks in the background.
-    pub(crate) async fn finish(&mut self) {
+    pub(super) async fn finish(&mut self) {
         while self.running.next().await.is_some() {}
     }
 

@@ -19,7 +19,7 @@ const AFTER_RUNS: &str = "`quorate resume --until TIME` continues in the next wi
 const AFTER_PLAYS: &str = "`quorate resume` continues in the next window";
 
 /// Checks the end of the run's window, `--until`, if there is one: no run starts after it.
-pub(crate) fn window_of_run(engine: &Engine<'_>) -> Result<(), Halt> {
+pub(super) fn window_of_run(engine: &Engine<'_>) -> Result<(), Halt> {
     match engine.run.options.until {
         Some(time) => {
             let closing = Closing::of(time, AFTER_RUNS);
@@ -31,7 +31,7 @@ pub(crate) fn window_of_run(engine: &Engine<'_>) -> Result<(), Halt> {
 }
 
 /// Returns the end of the play's window; `--until` on the command line takes precedence. A check run has no window.
-pub(crate) fn window_of_play(engine: &Engine<'_>, play: &Play, planned: &Planned) -> Result<Option<Closing>, Halt> {
+pub(super) fn window_of_play(engine: &Engine<'_>, play: &Play, planned: &Planned) -> Result<Option<Closing>, Halt> {
     if engine.permit.is_none() {
         return Ok(None);
     }
@@ -56,7 +56,7 @@ fn rendered_until(engine: &Engine<'_>, play: &Play, planned: &Planned, node: &No
 }
 
 /// Reports when the window ends, so that a job that starts late does not use tomorrow's window unnoticed.
-pub(crate) fn announce_window(engine: &Engine<'_>, closing: &Closing) -> Result<(), Halt> {
+fn announce_window(engine: &Engine<'_>, closing: &Closing) -> Result<(), Halt> {
     engine
         .emit(Kind::WindowEnds { at: closing.said.clone(), left: closing.at.saturating_duration_since(Instant::now()) })
 }

@@ -63,7 +63,7 @@ impl<'b> Course<'b> {
     }
 
     /// Moves the host past its step, or past one handler of it.
-    pub(crate) fn pass(&mut self, host: &str, handler: Option<usize>) {
+    pub(super) fn pass(&mut self, host: &str, handler: Option<usize>) {
         let Some(place) = self.places.get_mut(host) else { return };
         place.handlers = handler.map(|handler| handler + 1);
         if handler.is_none() {
@@ -72,12 +72,12 @@ impl<'b> Course<'b> {
     }
 
     /// Makes the hosts run their handlers now, and continue after that.
-    pub(crate) fn flush(&mut self, hosts: &[String]) {
+    pub(super) fn flush(&mut self, hosts: &[String]) {
         hosts.iter().for_each(|host| self.place(host).handlers = Some(0));
     }
 
     /// Ends the role of a task for some of its hosts; the others go on.
-    pub(crate) fn end_role(&mut self, group: &Group<'b>, over: &[String]) {
+    pub(super) fn end_role(&mut self, group: &Group<'b>, over: &[String]) {
         let end = self.steps.end_of_role(group.at);
         for host in &group.hosts {
             match end.filter(|_| over.contains(host)) {
@@ -103,7 +103,7 @@ impl<'b> Course<'b> {
     }
 
     /// Records that the task ran for all hosts: those that come to it later skip it.
-    pub(crate) fn mark_run_for_all(&mut self, group: &Group<'b>) {
+    pub(super) fn mark_run_for_all(&mut self, group: &Group<'b>) {
         self.ran_once.insert((group.at, group.handler));
     }
 }

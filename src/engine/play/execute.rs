@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use futures_util::StreamExt as _;
-
 use crate::engine::cluster::asker::Asker;
 use crate::engine::cluster::at_end::report_clusters;
 use crate::engine::cluster::fleet::PlayHosts;

@@ -6,7 +6,7 @@ use crate::inventory::Node;
 use crate::playbook::Task;
 
 /// Returns the task's name after that of its role.
-pub(crate) fn task_name(task: &Task, scope: &HostScope<'_>) -> String {
+pub(super) fn task_name(task: &Task, scope: &HostScope<'_>) -> String {
     if let Some(role) = task.args.get("name").or_else(|| task.args.get("role")).and_then(Node::as_str)
         && task.module == "include_role"
         && task.name.is_none()
@@ -21,7 +21,7 @@ pub(crate) fn task_name(task: &Task, scope: &HostScope<'_>) -> String {
 }
 
 /// Returns the task's own name, or as written if it cannot be rendered.
-pub(crate) fn own_name(task: &Task, scope: &HostScope<'_>) -> String {
+pub(super) fn own_name(task: &Task, scope: &HostScope<'_>) -> String {
     let Some(node) = &task.name else { return written_module(task) };
     as_text(&scope.render(node).unwrap_or_else(|_| node.to_json()))
 }

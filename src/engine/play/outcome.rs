@@ -45,7 +45,7 @@ impl TaskResult {
     }
 
     /// Whether the task failed, ignored or not.
-    pub(crate) fn failed(&self) -> bool {
+    pub(super) fn failed(&self) -> bool {
         self.result.get("failed").and_then(Value::as_bool).unwrap_or(false)
     }
 
@@ -65,7 +65,7 @@ impl TaskResult {
     }
 
     /// Creates the result from a module's answer.
-    pub(crate) fn from_answer(answer: Result<Outcome, Failure>) -> Self {
+    pub(super) fn from_answer(answer: Result<Outcome, Failure>) -> Self {
         match answer {
             Ok(outcome) => {
                 let mut result = start(outcome.changed, false);
@@ -102,7 +102,7 @@ impl TaskResult {
     }
 
     /// Whether the task is left to do on the host: it failed, or the host was lost, or it did not run since the run stopped.
-    pub(crate) fn is_left_to_do(&self) -> bool {
+    pub(super) fn is_left_to_do(&self) -> bool {
         self.result.contains_key(NOT_RUN) || matches!(self.status, Status::Failed | Status::Unreachable)
     }
 
@@ -112,7 +112,7 @@ impl TaskResult {
     }
 
     /// Creates the result for an unreachable host.
-    pub(crate) fn unreachable(fault: Fault, msg: &str) -> Self {
+    fn unreachable(fault: Fault, msg: &str) -> Self {
         let mut result = start(false, false);
         result.insert("unreachable".to_owned(), Value::from(true));
         result.insert("msg".to_owned(), Value::from(msg));
@@ -120,7 +120,7 @@ impl TaskResult {
     }
 
     /// Creates the result of a task that is skipped because a condition does not hold.
-    pub(crate) fn skipped(false_condition: &str) -> Self {
+    pub(super) fn skipped(false_condition: &str) -> Self {
         let mut result = start(false, false);
         result.insert("skipped".to_owned(), Value::from(true));
         result.insert("skip_reason".to_owned(), Value::from("Conditional result was False"));
@@ -133,7 +133,7 @@ impl TaskResult {
     }
 
     /// Creates the result of a loop without items.
-    pub(crate) fn no_items() -> Self {
+    pub(super) fn no_items() -> Self {
         let why = Value::from("No items in the list");
         let mut result = start(false, false);
         result.insert("skipped".to_owned(), Value::from(true));
@@ -144,7 +144,7 @@ impl TaskResult {
     }
 
     /// Combines the results of a loop's items: changed or failed if any item is, skipped if all are.
-    pub(crate) fn of_items(items: Vec<Self>) -> Self {
+    pub(super) fn of_items(items: Vec<Self>) -> Self {
         let failed = items.iter().any(Self::failed);
         let skipped = items.iter().all(|item| item.status == Status::Skipped);
         let unreachable = items.iter().find(|item| item.status == Status::Unreachable);
@@ -184,7 +184,7 @@ impl TaskResult {
     }
 
     /// Marks a loop as cut short because the run stops. The task counts as failed, with this fault unless an item failed itself.
-    pub(crate) fn cut_short(mut self, fault: Fault, why: &str, ended: usize, of: usize) -> Self {
+    pub(super) fn cut_short(mut self, fault: Fault, why: &str, ended: usize, of: usize) -> Self {
         let msg = format!("{why}: {ended} of {of} items finished; the rest were not started");
         self.result.shift_remove("skipped");
         self.result.insert("failed".to_owned(), Value::from(true));
@@ -206,7 +206,7 @@ impl TaskResult {
     }
 
     /// Returns the cause behind `msg`, if the task has failed.
-    pub(crate) fn own_cause(&self, host: &str) -> Option<Cause> {
+    pub(super) fn own_cause(&self, host: &str) -> Option<Cause> {
         self.fault?;
         let message = self.result.get("msg")?.as_str()?;
         Some(cause_of(message, self.cause.as_deref(), host))
@@ -214,7 +214,7 @@ impl TaskResult {
 
     /// Returns the reason to stop the run if this result could not be written to the journal. A failure still counts without the journal, and may be
     /// the graver one.
-    pub(crate) fn unwritten(&self, host: &str, halt: Halt) -> Halt {
+    pub(super) fn unwritten(&self, host: &str, halt: Halt) -> Halt {
         match self.fault {
             Some(fault) => self.halt(fault, host).on(host).joined(halt),
             None => halt,
@@ -222,7 +222,7 @@ impl TaskResult {
     }
 
     /// Returns the parts of the result that may be shown.
-    pub(crate) fn shown(&self) -> Map<String, Value> {
+    pub(super) fn shown(&self) -> Map<String, Value> {
         if !self.hidden {
             return self.result.clone();
         }

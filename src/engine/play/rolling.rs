@@ -24,7 +24,7 @@ use super::closing::window_of_play;
 use super::rounds::{Rounds, rounds_of};
 
 /// Runs the play on its hosts, once for each round. `active` are those that were not lost earlier.
-pub(crate) async fn roll(
+pub(super) async fn roll(
     engine: &Engine<'_>,
     play: &Play,
     planned: &Planned,

@@ -20,7 +20,7 @@ pub(crate) enum Rounds {
 
 /// Returns the rounds of the play. They may depend on a fact that an earlier play found, so they are rendered with the variables of the play's
 /// first host. All its hosts are healthy by now.
-pub(crate) fn rounds_of(
+pub(super) fn rounds_of(
     engine: &Engine<'_>,
     play: &Play,
     planned: &Planned,

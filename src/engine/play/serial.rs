@@ -14,7 +14,7 @@ use crate::playbook::Play;
 use super::batch::{Batch, BatchEnd};
 
 /// Runs the play, and returns whether the next play is to run.
-pub(crate) async fn run_batches(engine: &Engine<'_>, play: &Play, planned: &Planned) -> Result<bool, Halt> {
+pub(super) async fn run_batches(engine: &Engine<'_>, play: &Play, planned: &Planned) -> Result<bool, Halt> {
     let batches = batches(engine, play, planned)?;
     let count = batches.len();
     let may_search = count > 1 && connects_first(play);

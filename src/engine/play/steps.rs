@@ -11,7 +11,7 @@ pub(crate) struct StepId(usize);
 
 impl StepId {
     /// The end of the play, behind its last step.
-    pub(crate) const END: Self = Self(usize::MAX);
+    pub(super) const END: Self = Self(usize::MAX);
 }
 
 /// One step of a play.
@@ -185,27 +185,27 @@ impl<'p> Steps<'p> {
     }
 
     /// Returns how many steps come before this one now.
-    pub(crate) fn rank(&self, at: StepId) -> usize {
+    pub(super) fn rank(&self, at: StepId) -> usize {
         self.steps.get(at.0).map_or(self.order.len(), |placed| placed.rank)
     }
 
     /// Returns the step behind this one.
-    pub(crate) fn after(&self, at: StepId) -> StepId {
+    pub(super) fn after(&self, at: StepId) -> StepId {
         self.order.get(self.rank(at) + 1).copied().unwrap_or(StepId::END)
     }
 
     /// Returns the step behind a block.
-    pub(crate) fn after_block(&self, block: usize) -> StepId {
+    pub(super) fn after_block(&self, block: usize) -> StepId {
         self.after(self.parts(block).over)
     }
 
     /// Returns the innermost list that contains a step.
-    pub(crate) fn list_at(&self, at: StepId) -> usize {
+    pub(super) fn list_at(&self, at: StepId) -> usize {
         self.steps.get(at.0).map_or(0, |placed| placed.list)
     }
 
     /// Returns the list that contains a block.
-    pub(crate) fn list_around(&self, block: usize) -> usize {
+    pub(super) fn list_around(&self, block: usize) -> usize {
         self.parts(block).list
     }
 
@@ -215,13 +215,13 @@ impl<'p> Steps<'p> {
     }
 
     /// Returns the step at which the role around a step ends.
-    pub(crate) fn end_of_role(&self, at: StepId) -> Option<StepId> {
+    pub(super) fn end_of_role(&self, at: StepId) -> Option<StepId> {
         let mut blocks = self.outwards(self.list_at(at)).filter_map(|list| self.block_of(list));
         blocks.find(|parts| parts.is_role).map(|parts| parts.over)
     }
 
     /// Returns the step at which the next section starts, or the play ends.
-    pub(crate) fn next_section(&self, at: StepId) -> StepId {
+    pub(super) fn next_section(&self, at: StepId) -> StepId {
         let mut later = self.order.iter().copied().skip(self.rank(at) + 1);
         later.find(|id| matches!(self.at(*id), Some(Step::Section))).unwrap_or(StepId::END)
     }
@@ -232,7 +232,7 @@ impl<'p> Steps<'p> {
     }
 
     /// Whether a block around this list may rescue a failure in it.
-    pub(crate) fn may_be_rescued(&self, list: usize) -> bool {
+    pub(super) fn may_be_rescued(&self, list: usize) -> bool {
         self.outwards(list).any(|list| matches!(self.after_failure(list), Next::Rescue(_)))
     }
 

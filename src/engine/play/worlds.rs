@@ -23,7 +23,7 @@ pub(crate) fn planned<'r>(engine: &'r Engine<'_>, play: &Play, before: &'r Plann
 }
 
 /// Adds the hosts and groups that a task asked for, on each of these hosts.
-pub(crate) fn grow(engine: &Engine<'_>, results: &[(String, TaskResult)], place: &Place) -> Result<(), Halt> {
+pub(super) fn grow(engine: &Engine<'_>, results: &[(String, TaskResult)], place: &Place) -> Result<(), Halt> {
     let more: Vec<Growth> = results.iter().flat_map(|(host, end)| growths(host, &end.result, place)).collect();
     if more.is_empty() {
         return Ok(());
@@ -45,7 +45,7 @@ fn add_world(run: &Run, more: &[Growth]) -> Result<(), Problem> {
 }
 
 /// Returns what a result, or the items of a loop, adds.
-pub(crate) fn growths(host: &str, result: &Map<String, Value>, place: &Place) -> Vec<Growth> {
+pub(super) fn growths(host: &str, result: &Map<String, Value>, place: &Place) -> Vec<Growth> {
     if let Some(items) = result.get("results").and_then(Value::as_array) {
         return items.iter().filter_map(Value::as_object).flat_map(|item| growths(host, item, place)).collect();
     }

@@ -73,7 +73,7 @@ impl Run {
     }
 
     /// Returns the inventory variables of the host, if it is in the inventory or stands for this machine.
-    pub(crate) fn vars_of(&self, host: &str) -> Option<&Vars> {
+    pub(super) fn vars_of(&self, host: &str) -> Option<&Vars> {
         self.worlds.last().map_or(&self.vars, |world| &world.vars).get(host)
     }
 

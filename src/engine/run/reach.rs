@@ -94,7 +94,7 @@ pub(crate) fn sets_connection(directives: &Directives) -> bool {
 ///
 /// # Errors
 /// A variable cannot be rendered or is not valid.
-pub(crate) fn variables(scope: &HostScope<'_>) -> Result<ConnectionVars, Failure> {
+fn variables(scope: &HostScope<'_>) -> Result<ConnectionVars, Failure> {
     let mut vars = IndexMap::new();
     for (name, value) in rendered_variables(scope) {
         let value = value.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))?;

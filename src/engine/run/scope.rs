@@ -112,7 +112,7 @@ const MAGIC: &[&str] = &[
 ];
 
 /// Whether a variable is one of Ansible's magic variables. They do not configure connections, and some list all hosts of the play.
-pub(crate) fn is_magic(name: &str) -> bool {
+pub(super) fn is_magic(name: &str) -> bool {
     MAGIC.contains(&name)
 }
 

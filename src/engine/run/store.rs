@@ -93,12 +93,12 @@ impl Store {
     }
 
     /// Returns the value that was set or registered under that name.
-    pub(crate) fn set_value(&self, host: &str, name: &str) -> Option<Value> {
+    pub(super) fn set_value(&self, host: &str, name: &str) -> Option<Value> {
         self.look(host, |learned| learned.set.get(name).cloned())
     }
 
     /// Returns the fact with that name; `ansible_facts` is all of them, without their prefix.
-    pub(crate) fn fact(&self, host: &str, name: &str) -> Option<EngineValue> {
+    pub(super) fn fact(&self, host: &str, name: &str) -> Option<EngineValue> {
         if name == FACTS {
             return Some(self.look(host, |learned| learned.all.clone()).unwrap_or_else(|| EngineValue::of_entries([])));
         }
@@ -106,7 +106,7 @@ impl Store {
     }
 
     /// Returns the names of the variables that `include_vars` set on the host.
-    pub(crate) fn included_names(&self, host: &str) -> Vec<String> {
+    pub(super) fn included_names(&self, host: &str) -> Vec<String> {
         self.look(host, |learned| Some(learned.included.iter().map(|entry| entry.key.clone()).collect()))
             .unwrap_or_default()
     }
@@ -117,17 +117,17 @@ impl Store {
     }
 
     /// Returns the names of the variables that were set or registered on the host.
-    pub(crate) fn set_names(&self, host: &str) -> Vec<String> {
+    pub(super) fn set_names(&self, host: &str) -> Vec<String> {
         self.look(host, |learned| Some(learned.set.keys().cloned().collect())).unwrap_or_default()
     }
 
     /// Returns the names of the host's facts.
-    pub(crate) fn fact_names(&self, host: &str) -> Vec<String> {
+    pub(super) fn fact_names(&self, host: &str) -> Vec<String> {
         self.look(host, |learned| Some(learned.facts.keys().cloned().collect())).unwrap_or_default()
     }
 
     /// Returns a number that changes whenever a variable of any host may have changed.
-    pub(crate) fn version(&self) -> u64 {
+    pub(super) fn version(&self) -> u64 {
         self.version.load(Ordering::SeqCst)
     }
 
@@ -146,7 +146,7 @@ impl Store {
     }
 
     /// Returns the `hostvars` of the host: the cached value, unless something was learned since.
-    pub(crate) fn hostvars(&self, host: &str, make: impl FnOnce() -> EngineValue) -> EngineValue {
+    pub(super) fn hostvars(&self, host: &str, make: impl FnOnce() -> EngineValue) -> EngineValue {
         if let Some(made) = self.look(host, |learned| learned.hostvars.clone()) {
             return made;
         }

@@ -2,15 +2,14 @@
 
 use serde_json::{Map, Value};
 
+use crate::commands::stops;
+use crate::contract::arguments::FREE_FORM;
+use crate::contract::row::{Argument, Row, Shape, joined};
 use crate::events::{Fault, Kind};
 use crate::remote::{Ran, RemotePath, RunOptions};
 use crate::transport::BoxFuture;
-
-use crate::modules::commands::stops;
-use crate::modules::contract::arguments::FREE_FORM;
-use crate::modules::contract::row::{Argument, Row, Shape, joined};
-use crate::modules::writing::host_paths::expanded;
-use crate::modules::{Call, Failure, Module, Outcome, Script};
+use crate::writing::host_paths::expanded;
+use crate::{Call, Failure, Module, Outcome, Script};
 
 /// The `key=value` words of free-form text that are arguments.
 pub(crate) const WORDS: &[&str] =

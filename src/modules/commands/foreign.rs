@@ -11,25 +11,29 @@ use crate::ansible::{Answer, Trouble, masked};
 use crate::events::{Diff, Fault, Kind};
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::Row;
-use crate::modules::{Call, Failure, Module, Outcome, Stops};
+use crate::contract::row::Row;
+use crate::{Call, Failure, Module, Outcome, Stops};
 use on_host::OnHost;
-pub(crate) use on_host::python;
+#[doc(hidden)]
+pub use on_host::python;
 
 /// The table row of all modules that quorate does not have: their names contain the collection. Ansible checks their arguments when they run.
-pub(crate) const ROW: Row = Row {
+#[doc(hidden)]
+pub const ROW: Row = Row {
     open: true,
     module: Some(&Foreign),
     ..Row::new("a module of Ansible", "runs with an installed ansible-core")
 };
 
 /// Whether this is the row of a module that runs with Ansible's code on the host.
-pub(crate) fn is_row(row: &Row) -> bool {
+#[doc(hidden)]
+pub fn is_row(row: &Row) -> bool {
     row.name == ROW.name
 }
 
 /// Returns why a module of Ansible cannot run here, if that is known beforehand.
-pub(crate) fn refusal(module: &str) -> Option<&'static str> {
+#[doc(hidden)]
+pub fn refusal(module: &str) -> Option<&'static str> {
     const WINDOWS: [&str; 3] = ["ansible.windows.", "community.windows.", "microsoft.ad."];
     match module {
         "ansible.posix.synchronize" => Some("it opens a connection of its own; use `copy`, `fetch` or `unarchive`"),
@@ -95,7 +99,7 @@ fn outcome(call: &Call<'_>, answer: Result<Answer, Trouble>) -> Result<Outcome, 
     result.retain(|key, _| !key.starts_with("_ansible_") && !OWN_KEYS.contains(&key.as_str()));
     let diff = result.get("diff").map(diffs).unwrap_or_default();
     let flag = |result: &mut Map<String, Value>, key: &str| {
-        result.shift_remove(key).as_ref().and_then(crate::modules::contract::arguments::boolean).unwrap_or(false)
+        result.shift_remove(key).as_ref().and_then(crate::contract::arguments::boolean).unwrap_or(false)
     };
     let failed = flag(&mut result, "failed");
     let skipped = flag(&mut result, "skipped");

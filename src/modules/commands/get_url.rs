@@ -13,15 +13,13 @@ use crate::inventory::{Node, Problem};
 use crate::remote::{RemotePath, Stat};
 use crate::transport::BoxFuture;
 
-use crate::modules::commands::web::{self, Client, Follow, Order, Target, file_name};
-use crate::modules::contract::arguments::is_template;
-use crate::modules::contract::row::{Argument, Retry, Row, Shape, joined};
-use crate::modules::files::copy::BACKUP;
-use crate::modules::writing::attributes::{
-    FILE, Sort, Wanted, check_written, describe, needed_path, remote_path, settle,
-};
-use crate::modules::writing::deliver::{Content, Delivery, LocalFile, deliver, failed};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::commands::web::{self, Client, Follow, Order, Target, file_name};
+use crate::contract::arguments::is_template;
+use crate::contract::row::{Argument, Retry, Row, Shape, joined};
+use crate::files::copy::BACKUP;
+use crate::writing::attributes::{FILE, Sort, Wanted, check_written, describe, needed_path, remote_path, settle};
+use crate::writing::deliver::{Content, Delivery, LocalFile, deliver, failed};
+use crate::{Call, Failure, Module, Outcome};
 use checksum::Checksum;
 
 mod checksum;

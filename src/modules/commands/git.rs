@@ -3,20 +3,19 @@
 //! Differs from Ansible: a check run that asks for a commit by its hash does not ask the remote whether it has it; a diff shows the two commits, not the
 //! files.
 
+mod script;
+
 use std::time::Duration;
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Diff, Fault, Kind};
 use crate::inventory::{Node, Problem};
 use crate::remote::RunOptions;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::writing::attributes::{check_written, remote_path};
-use crate::modules::{Call, Failure, Module, Outcome};
-
-mod script;
+use crate::writing::attributes::{check_written, remote_path};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `git`.
 pub const ROW: Row = Row {

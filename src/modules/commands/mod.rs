@@ -1,14 +1,16 @@
 //! Modules that run commands, use the network, or wait for it.
 
 pub mod command;
-pub(crate) mod foreign;
+#[doc(hidden)]
+pub mod foreign;
 pub mod get_url;
 pub mod git;
 pub mod ping;
 pub mod raw;
 pub mod script;
 pub mod shell;
-pub(crate) mod stops;
+#[doc(hidden)]
+pub mod stops;
 pub mod uri;
 pub mod wait_for;
 pub mod wait_for_connection;

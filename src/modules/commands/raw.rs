@@ -2,15 +2,14 @@
 
 use serde_json::{Map, Value};
 
+use crate::commands::command::LONGEST;
+use crate::commands::stops;
+use crate::contract::arguments::FREE_FORM;
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::events::{Fault, Kind};
 use crate::remote::{Ran, RunOptions};
 use crate::transport::BoxFuture;
-
-use crate::modules::commands::command::LONGEST;
-use crate::modules::commands::stops;
-use crate::modules::contract::arguments::FREE_FORM;
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, Script};
+use crate::{Call, Failure, Module, Outcome, Script};
 
 const ALWAYS: &str = "`raw` always runs the command, as it is; use `command` or `shell`";
 

@@ -2,20 +2,19 @@
 
 use tokio::io::AsyncReadExt as _;
 
+use crate::commands::command::{LONGEST, line};
+use crate::commands::raw;
+use crate::contract::arguments::{FREE_FORM, is_template};
+use crate::contract::row::{Argument, NamedBy, RoleFile, Row, Shape};
 use crate::events::Fault;
+use crate::files::copy;
 use crate::inventory::{Node, Problem};
 use crate::remote::{Attributes, RemotePath, RunOptions};
 use crate::transport::BoxFuture;
-
-use crate::modules::commands::command::{LONGEST, line};
-use crate::modules::commands::raw;
-use crate::modules::contract::arguments::{FREE_FORM, is_template};
-use crate::modules::contract::row::{Argument, NamedBy, RoleFile, Row, Shape};
-use crate::modules::files::copy;
-use crate::modules::writing::attributes::{check_written, remote_path};
-use crate::modules::writing::deliver::Content;
-use crate::modules::writing::local;
-use crate::modules::{Call, Failure, Module, Outcome, Stops};
+use crate::writing::attributes::{check_written, remote_path};
+use crate::writing::deliver::Content;
+use crate::writing::local;
+use crate::{Call, Failure, Module, Outcome, Stops};
 
 /// The table row of `script`.
 pub const ROW: Row = Row {
@@ -67,9 +66,7 @@ impl Module for Script {
             let source = local::find(call.playbook_dir, "files", &name)?;
             let content = copy::source(&call, &source, true).await?;
             let text = text_of(&content, &source).await;
-            call.fleet
-                .may_run(&Stops::Unknown, crate::modules::Script { text: &text, folder: call.text("chdir") })
-                .await?;
+            call.fleet.may_run(&Stops::Unknown, crate::Script { text: &text, folder: call.text("chdir") }).await?;
             let Some(change) = &call.change else {
                 if creates.is_some() || removes.is_some() {
                     return Ok(Outcome { changed: true, ..Outcome::default() });
@@ -113,7 +110,8 @@ async fn text_of(content: &Content, source: &std::path::Path) -> String {
 }
 
 /// Splits a command line after its first word, which is returned without quotes; the rest stays as it is. Returns nothing if a quote is not closed.
-pub(crate) fn first_word(line: &str) -> Option<(String, &str)> {
+#[doc(hidden)]
+pub fn first_word(line: &str) -> Option<(String, &str)> {
     let line = line.trim();
     let spaces = line.char_indices().filter(|(_, c)| c.is_whitespace()).map(|(at, _)| at);
     for end in spaces.chain([line.len()]) {
@@ -144,7 +142,7 @@ fn preflight(args: &Node, dir: &std::path::Path) -> Vec<Problem> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     #[test]
     fn the_first_word_may_have_spaces_in_quotes() {

@@ -2,12 +2,11 @@
 
 use serde_json::Value;
 
+use crate::commands::command::{RETURNS, SHARED, What, line, perform};
+use crate::contract::arguments::FREE_FORM;
+use crate::contract::row::{Argument, Row, Shape, joined};
 use crate::transport::BoxFuture;
-
-use crate::modules::commands::command::{RETURNS, SHARED, What, line, perform};
-use crate::modules::contract::arguments::FREE_FORM;
-use crate::modules::contract::row::{Argument, Row, Shape, joined};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The `key=value` words of free-form text that are arguments.
 const WORDS: &[&str] =

@@ -5,11 +5,14 @@ mod effects;
 mod files;
 mod sudo;
 
-use crate::modules::Stops;
+use crate::Stops;
 
-pub(crate) use effects::Effects;
-pub(crate) use files::{touches, written_by};
-pub(crate) use sudo::Allows;
+#[doc(hidden)]
+pub use effects::Effects;
+#[doc(hidden)]
+pub use files::{touches, written_by};
+#[doc(hidden)]
+pub use sudo::Allows;
 
 /// Commands that take the host down.
 const HOST: [&str; 4] = ["reboot", "poweroff", "halt", "shutdown"];

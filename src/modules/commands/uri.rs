@@ -13,11 +13,11 @@ use crate::events::Fault;
 use crate::inventory::{Node, NodeValue, Problem};
 use crate::transport::BoxFuture;
 
-use crate::modules::commands::web::{self, Answer, Client, Follow, Target};
-use crate::modules::contract::row::{Argument, CheckMode, NamedBy, RoleFile, Row, Shape, joined};
-use crate::modules::writing::attributes::{FILE, check_written, remote_path};
-use crate::modules::writing::local;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::commands::web::{self, Answer, Client, Follow, Target};
+use crate::contract::row::{Argument, CheckMode, NamedBy, RoleFile, Row, Shape, joined};
+use crate::writing::attributes::{FILE, check_written, remote_path};
+use crate::writing::local;
+use crate::{Call, Failure, Module, Outcome};
 use saved::Saved;
 
 mod multipart;
@@ -172,7 +172,7 @@ fn preflight(args: &Node, dir: &Path) -> Vec<Problem> {
         problems.extend(local::written(args, key, "files", dir, false).and_then(Result::err));
     }
     if let Some(node) = args.get("url")
-        && let Some(text) = node.as_str().filter(|text| !crate::modules::contract::arguments::is_template(text))
+        && let Some(text) = node.as_str().filter(|text| !crate::contract::arguments::is_template(text))
         && let Err(why) = Target::from_url(text)
     {
         problems.push(Problem::new(&node.place, why));
@@ -184,7 +184,7 @@ fn preflight(args: &Node, dir: &Path) -> Vec<Problem> {
 fn good(call: &Call<'_>) -> Result<Vec<i64>, Failure> {
     let codes = call.args.get("status_code").and_then(Value::as_array).cloned().unwrap_or_default();
     let code = |value: &Value| {
-        crate::modules::contract::arguments::int(value)
+        crate::contract::arguments::int(value)
             .ok_or_else(|| Failure::new(Fault::Failed, format!("uri: status_code {value} is not a number")))
     };
     codes.iter().map(code).collect()

@@ -16,10 +16,10 @@ use crate::inventory::{Node, Problem};
 use crate::remote::{RemoteError, RemotePath};
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::arguments::is_template;
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::writing::attributes::{check_written, remote_path};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::arguments::is_template;
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
+use crate::writing::attributes::{check_written, remote_path};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The interval at which a longer sleep checks whether the run was asked to stop.
 const GLANCE: Duration = Duration::from_millis(200);

@@ -4,12 +4,11 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Map, Value};
 
+use crate::commands::wait_for::doze;
+use crate::contract::row::{Argument, CheckMode, Retry, Row, RunsOn, Shape};
 use crate::events::{Cause, Fault};
 use crate::transport::BoxFuture;
-
-use crate::modules::commands::wait_for::doze;
-use crate::modules::contract::row::{Argument, CheckMode, Retry, Row, RunsOn, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `wait_for_connection`. It works on the control machine, since the engine would give up if it could not connect.
 pub const ROW: Row = Row {
@@ -69,7 +68,7 @@ async fn attempt(call: &Call<'_>) -> Result<(), Failure> {
 #[cfg(test)]
 mod tests {
     use super::ROW;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     #[tokio::test]
     async fn a_host_that_answers_is_not_waited_for() {

@@ -9,8 +9,8 @@ use crate::inventory::{Entry, Node, NodeValue, Problem, ScalarStyle, nearest, tr
 use crate::playbook::Task;
 use crate::playbook::template::text_of;
 
-use crate::modules::Failure;
-use crate::modules::contract::row::{Argument, Row, Shape};
+use crate::Failure;
+use crate::contract::row::{Argument, Row, Shape};
 
 /// The key under which free-form text is stored.
 pub const FREE_FORM: &str = "_raw_params";
@@ -25,7 +25,8 @@ pub fn written(task: &Task, row: &Row) -> Node {
 }
 
 /// Returns the arguments like [`written`], and only copies them if there are such words.
-pub(crate) fn as_written<'t>(task: &'t Task, row: &Row) -> Cow<'t, Node> {
+#[doc(hidden)]
+pub fn as_written<'t>(task: &'t Task, row: &Row) -> Cow<'t, Node> {
     let (Some(keys), NodeValue::Mapping(entries)) = (row.free_form, &task.args.value) else {
         return Cow::Borrowed(&task.args);
     };

@@ -41,7 +41,8 @@ impl Outcome {
 
 /// The return value of a failure that says nothing about the software on the host, because the host could not be
 /// queried.
-pub(crate) const NOT_ASKED: &str = "not_asked";
+#[doc(hidden)]
+pub const NOT_ASKED: &str = "not_asked";
 
 /// Why a module failed.
 #[derive(Clone, Debug)]
@@ -73,7 +74,7 @@ pub trait Fleet: Send + Sync {
     /// A secret variable of a host, or what the operator entered instead if the host has none.
     fn secret(&self, host: &str, name: &str) -> Option<SecretString>;
     /// The values that modules keep in memory for the whole run.
-    fn kept(&self) -> &crate::modules::Kept;
+    fn kept(&self) -> &crate::Kept;
     /// Read-only access to a host; connects if necessary.
     fn probe<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Result<crate::remote::Probe, Failure>>;
 
@@ -84,7 +85,7 @@ pub trait Fleet: Send + Sync {
     }
 
     /// The guards of the run.
-    fn guards(&self) -> Option<&crate::modules::AllGuards> {
+    fn guards(&self) -> Option<&crate::AllGuards> {
         None
     }
 

@@ -1,12 +1,11 @@
-//! The [table](crate::modules::table) row of a module: its names, its arguments, and what it may do where.
+//! The [table](crate::table) row of a module: its names, its arguments, and what it may do where.
 
 use std::path::Path;
 
 use serde_json::{Map, Value};
 
+use crate::Module;
 use crate::inventory::{Node, Problem};
-
-use crate::modules::Module;
 
 /// The type of an argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -205,7 +204,7 @@ impl NeedsTurn {
 }
 
 /// Whether a module can be retried from the start after the connection to its host is lost: it finds and completes what the first attempt left
-/// half-done, and work that is still running on the host does not harm the new attempt ([`Call::attempt`](crate::modules::Call)).
+/// half-done, and work that is still running on the host does not harm the new attempt ([`Call::attempt`](crate::Call)).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Retry {
     /// No: the action may already have been done, and might be done twice.

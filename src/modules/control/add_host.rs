@@ -2,11 +2,10 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::events::Fault;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `add_host`.
 pub const ROW: Row = Row {

@@ -2,13 +2,12 @@
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::events::Fault;
 use crate::inventory::{Node, NodeValue};
 use crate::playbook::Expression;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `assert`.
 pub const ROW: Row = Row {

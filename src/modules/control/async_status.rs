@@ -5,11 +5,10 @@ use std::collections::HashMap;
 use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::events::Fault;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `async_status`.
 pub const ROW: Row = Row {
@@ -28,14 +27,15 @@ pub const ROW: Row = Row {
 
 /// The tasks in the background by their IDs, with the results of those that have ended.
 #[derive(Default)]
-pub(crate) struct Jobs(Mutex<HashMap<String, Option<Map<String, Value>>>>);
+#[doc(hidden)]
+pub struct Jobs(Mutex<HashMap<String, Option<Map<String, Value>>>>);
 
 impl Jobs {
-    pub(crate) fn begin(&self, id: &str) {
+    pub fn begin(&self, id: &str) {
         self.0.lock().insert(id.to_owned(), None);
     }
 
-    pub(crate) fn end(&self, id: &str, result: Map<String, Value>) {
+    pub fn end(&self, id: &str, result: Map<String, Value>) {
         self.0.lock().insert(id.to_owned(), Some(result));
     }
 }

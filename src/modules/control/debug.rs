@@ -2,12 +2,11 @@
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::events::Fault;
 use crate::inventory::{Node, NodeValue, ScalarStyle};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `debug`.
 pub const ROW: Row = Row {
@@ -58,7 +57,7 @@ impl Module for Debug {
 fn value_of(call: &Call<'_>, expression: &str) -> Result<Value, Failure> {
     let place = call.written.get("var").map_or(&call.written.place, |node| &node.place);
     let written = call.written.get("var").and_then(Node::as_str);
-    if written.is_none_or(crate::modules::contract::arguments::is_template) {
+    if written.is_none_or(crate::contract::arguments::is_template) {
         // The argument is already rendered; text from a host is data and is not evaluated again.
         return Ok(Value::from(expression));
     }

@@ -1,10 +1,9 @@
 //! `fail`: fails with the operator's message.
 
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::events::Fault;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `fail`.
 pub const ROW: Row = Row {

@@ -3,11 +3,10 @@
 
 use serde_json::{Map, Value};
 
+use crate::contract::arguments::FREE_FORM;
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::arguments::FREE_FORM;
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 const APPLY: Argument = Argument::new("apply", Shape::Mapping, "keywords for the included tasks, such as `tags`");
 

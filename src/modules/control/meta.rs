@@ -1,6 +1,6 @@
 //! `meta`: instructions to the engine itself, which carries them out.
 
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 
 /// The actions of the engine that a task can ask for.
 pub const ACTIONS: &[&str] = &[
@@ -19,7 +19,7 @@ pub const ACTIONS: &[&str] = &[
 /// The table row of `meta`.
 pub const ROW: Row = Row {
     arguments: &[Argument::new("action", Shape::Text, "the action").choices(ACTIONS)],
-    one_of: &[(&[crate::modules::contract::arguments::FREE_FORM, "action"], true)],
+    one_of: &[(&[crate::contract::arguments::FREE_FORM, "action"], true)],
     free_form: Some(&[]),
     check: CheckMode::Runs,
     place: RunsOn::Control,

@@ -8,11 +8,10 @@ use jiff::Zoned;
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::events::{Fault, Kind};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `pause`.
 pub const ROW: Row = Row {
@@ -79,7 +78,8 @@ async fn waited(call: &Call<'_>, wanted: Duration) -> Result<(), Failure> {
 }
 
 /// Returns the next line of standard input, or `None` if the run is to stop first.
-pub(crate) async fn typed(stopping: &(dyn Fn() -> bool + Send + Sync)) -> Option<String> {
+#[doc(hidden)]
+pub async fn typed(stopping: &(dyn Fn() -> bool + Send + Sync)) -> Option<String> {
     let mut read = tokio::task::spawn_blocking(|| {
         let mut line = String::new();
         stdin().read_line(&mut line).map(|_| line)

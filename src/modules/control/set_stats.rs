@@ -2,12 +2,11 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
+use crate::control::set_fact::is_name;
 use crate::events::Fault;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::modules::control::set_fact::is_name;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `set_stats`.
 pub const ROW: Row = Row {

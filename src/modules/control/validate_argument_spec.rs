@@ -4,13 +4,12 @@
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::events::Fault;
 use crate::inventory::truth;
 use crate::playbook::{Scope, Variable};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `validate_argument_spec`.
 pub const ROW: Row = Row {

@@ -5,12 +5,12 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Map, Value, json};
 
-use crate::etcd::{self, Api, ClusterView, MemberEntry, MemberView, Side, initial_cluster, since};
+use crate::contract::row::{Argument, Row, Shape};
+use crate::etcd_rules::{self, Api, ClusterView, MemberEntry, MemberView, Side, initial_cluster, since};
 use crate::events::{Fault, Kind};
-use crate::modules::contract::row::{Argument, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Probe, RemotePath, Tls};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
 use super::checks::peer_names::ALLOW;
 use super::cluster::at_work;
@@ -45,7 +45,7 @@ pub(crate) const ROW: Row = Row {
     )],
     facts: &["etcd_added"],
     module: Some(&EtcdAdd),
-    ..crate::modules::etcd::no_time_limit("etcd_add", "adds a member to a cluster: as a learner where the release has them")
+    ..crate::etcd::no_time_limit("etcd_add", "adds a member to a cluster: as a learner where the release has them")
 };
 
 /// How long a new member may take to catch up: a database of 8 GiB at 10 MB/s, and a margin.
@@ -75,7 +75,7 @@ struct Told<'s> {
     serving: BTreeSet<u64>,
     /// Their hosts.
     hosts: Vec<String>,
-    version: etcd::VersionAnswer,
+    version: etcd_rules::VersionAnswer,
 }
 
 /// Whether another look is unnecessary. The first check waits for all voters, except one that is replaced; later ones only for as many as etcd needs.
@@ -86,7 +86,7 @@ fn is_settled(call: &Call<'_>, view: &ClusterView) -> bool {
     let voters = voters.saturating_sub(usize::from(call.text("instead_of").is_some()));
     match call.text("phase") {
         Some("check") => serving.len() >= voters,
-        _ => etcd::may_add(&one.version.server, serving.len(), voters, true).is_ok(),
+        _ => etcd_rules::may_add(&one.version.server, serving.len(), voters, true).is_ok(),
     }
 }
 
@@ -163,7 +163,7 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
     }
     same_scheme(call, &others, &urls)?;
     let voters = others.iter().filter(|entry| !entry.learner).count();
-    etcd::may_add(&told.version.server, told.serving.len(), voters, call.flag("accept_downtime"))
+    etcd_rules::may_add(&told.version.server, told.serving.len(), voters, call.flag("accept_downtime"))
         .map_err(|why| refused(call.host, why))?;
     // Before the host is set up, it may still have other certificates; a check run does not set it up.
     if phase != "check" && call.change.is_some() && urls.iter().any(|url| url.starts_with("https:")) {
@@ -188,7 +188,7 @@ async fn add(call: &Call<'_>, phase: &str) -> Result<Outcome, Failure> {
 /// Asks the cluster to add a member with these peer URLs, as a learner if its version has learners.
 async fn send_addition(told: &Told<'_>, urls: &[String]) -> Result<(), String> {
     let learner = since::LEARNERS.holds(&told.version.server);
-    let sent = match etcd::api(&told.version) {
+    let sent = match etcd_rules::api(&told.version) {
         Api::V2 => told.facts.client.send("POST", "/v2/members", &json!({ "peerURLs": urls })).await,
         Api::V3 { prefix } => {
             let mut body = json!({ "peerURLs": urls });
@@ -370,7 +370,7 @@ async fn keeps_failing(call: &Call<'_>) -> Result<bool, Failure> {
 
 /// Asks for the vote, and returns why it is not there yet.
 async fn promoted(told: &Told<'_>, id: u64) -> String {
-    let Api::V3 { prefix } = etcd::api(&told.version) else { return "the release has no learners".to_owned() };
+    let Api::V3 { prefix } = etcd_rules::api(&told.version) else { return "the release has no learners".to_owned() };
     let path = format!("{prefix}/cluster/member/promote");
     let body = json!({ "ID": id.to_string() });
     match told.facts.client.send("POST", &path, &body).await {

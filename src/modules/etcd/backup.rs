@@ -18,12 +18,12 @@ use std::time::Duration;
 
 use serde_json::{Map, json};
 
-use crate::etcd::{self, Alarm, Api, MemberView};
+use crate::contract::row::{Argument, Retry, Row, Shape};
+use crate::etcd_rules::{self, Alarm, Api, MemberView};
 use crate::events::{Fault, Kind};
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Attributes, Change, Probe, RemotePath, RunOptions};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
 use super::checks::room;
 use super::cluster::quorum;
@@ -66,7 +66,7 @@ pub(crate) const ROW: Row = Row {
     preflight_local: Some(|args, _| store::on_paper(args, "dest")),
     begins_anew: Retry::Always,
     module: Some(&EtcdBackup),
-    ..crate::modules::etcd::must_succeed(
+    ..crate::etcd::must_succeed(
         "etcd_backup",
         "copies a running member's data, verifies the copy by opening it, and transfers it to the control machine",
     )
@@ -313,7 +313,7 @@ impl BackupJob<'_> {
         let Self { call, change, facts, view, scratch, data_size } = *self;
         // An old disk still delivers 5 MiB/s under etcd's load; the backup makes three passes over the data.
         let deadline = Duration::from_secs(120 + 3 * data_size / (5 << 20));
-        match etcd::api(&view.version) {
+        match etcd_rules::api(&view.version) {
             Api::V2 => {
                 let live = proof::count(&facts.client, &facts.host(), deadline).await?;
                 let copy = self.copy_by_tool(deadline).await?;
@@ -440,7 +440,7 @@ mod tests {
     #[test]
     fn an_incomplete_backup_does_not_delete_older_ones() {
         let sound = MemberView::sample(1);
-        let alarms = |body: &str| etcd::alarms(200, body.as_bytes()).unwrap();
+        let alarms = |body: &str| etcd_rules::alarms(200, body.as_bytes()).unwrap();
         let no_space = alarms(r#"{"header":{},"alarms":[{"memberID":"1","alarm":"NOSPACE"}]}"#);
         let corrupt = alarms(r#"{"header":{},"alarms":[{"memberID":"1","alarm":"CORRUPT"}]}"#);
         assert_eq!([doubt(&sound), doubt(&MemberView { alarms: no_space, ..sound.clone() })], [None, None]);

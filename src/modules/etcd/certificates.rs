@@ -3,10 +3,10 @@
 use jiff::Timestamp;
 use serde_json::{Map, json};
 
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::events::{Fault, Kind};
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome};
 
 use super::UNIT;
 use super::host::certificates::{Ends, ends};
@@ -25,7 +25,7 @@ pub(crate) const ROW: Row = Row {
     )],
     check: CheckMode::Runs,
     module: Some(&EtcdCertificates),
-    ..crate::modules::etcd::row("etcd_certificates", "shows when the certificates of a member and its authorities end")
+    ..crate::etcd::row("etcd_certificates", "shows when the certificates of a member and its authorities end")
 };
 
 struct EtcdCertificates;

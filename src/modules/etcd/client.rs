@@ -10,13 +10,12 @@ mod view;
 
 use std::time::{Duration, Instant};
 
+use login::{Login, Stranger};
 use secrecy::SecretString;
 use serde_json::json;
 
-use crate::etcd::{self, Alarm, AnswerError, Api, Health, KeyCount, KeyHash, VersionAnswer};
+use crate::etcd_rules::{self, Alarm, AnswerError, Api, Health, KeyCount, KeyHash, VersionAnswer};
 use crate::remote::{HttpError, HttpErrorKind, HttpRequest, HttpResponse, Probe, Scheme, Tls};
-
-use login::{Login, Stranger};
 
 /// Deadline for one question. A healthy member answers within milliseconds; `/health` of 2.0 to 3.0 waits up to 750 ms for its index to move, and a
 /// read through raft takes up to one election. A longer silence counts as no answer.
@@ -80,7 +79,7 @@ pub(super) enum ClientError {
     Answer(#[from] AnswerError),
     /// The answer contains no valid version.
     #[error("/version: {0}")]
-    Version(#[from] etcd::VersionFault),
+    Version(#[from] etcd_rules::VersionFault),
     /// The cluster is below 3.0, or has not decided yet.
     #[error("the v3 API is not available yet")]
     NoV3,
@@ -192,7 +191,7 @@ impl Client {
     /// member advertises only loopback or unspecified addresses.
     pub(super) fn of_peer(&self, urls: &[String]) -> Option<Self> {
         let from_afar = |url: &&String| {
-            let host = etcd::host_of(url).unwrap_or("localhost");
+            let host = etcd_rules::host_of(url).unwrap_or("localhost");
             let is_own = |address: std::net::IpAddr| address.is_loopback() || address.is_unspecified();
             host != "localhost" && !host.parse().is_ok_and(is_own)
         };
@@ -259,7 +258,7 @@ impl Client {
 
     /// Whether the certificate that quorate shows has a common name, on a port that has only the gateway.
     pub(super) fn shows_common_name(&self) -> bool {
-        let shown = self.tls.as_ref().and_then(|tls| etcd::certificates(tls.cert_pem.as_ref()?).ok());
+        let shown = self.tls.as_ref().and_then(|tls| etcd_rules::certificates(tls.cert_pem.as_ref()?).ok());
         !self.instead.has_grpc && shown.is_some_and(|chain| chain.first().is_some_and(|own| own.common_name.is_some()))
     }
 
@@ -271,7 +270,7 @@ impl Client {
 
     /// The common name of the member's own certificate.
     pub(super) fn own_common_name(&self) -> Option<String> {
-        let own = etcd::certificates(self.tls.as_ref()?.known_pem.as_ref()?).ok()?;
+        let own = etcd_rules::certificates(self.tls.as_ref()?.known_pem.as_ref()?).ok()?;
         own.into_iter().next()?.common_name
     }
 
@@ -337,7 +336,7 @@ impl Client {
 
     /// `/version`.
     pub(super) async fn version(&self) -> Result<VersionAnswer, ClientError> {
-        Ok(etcd::from_version_body(&self.get("/version").await?.body)?)
+        Ok(etcd_rules::from_version_body(&self.get("/version").await?.body)?)
     }
 
     /// Queries `/health`, for members with the v2 API. It takes at least a quarter of a second, since it waits for the applied index to move (etcd
@@ -345,7 +344,7 @@ impl Client {
     /// and not in each look at the cluster.
     pub(super) async fn health(&self) -> Result<Health, ClientError> {
         let answer = self.get("/health").await?;
-        Ok(etcd::health(answer.status, &answer.body)?)
+        Ok(etcd_rules::health(answer.status, &answer.body)?)
     }
 
     /// Reads the index and term from the headers of the store's root. The body may be long, so this requests only the headers.
@@ -382,9 +381,9 @@ impl Client {
 
     /// Whether there is a user of that name with the role root.
     pub(super) async fn has_root(&self, user: &str) -> Result<bool, ClientError> {
-        let Api::V3 { prefix } = etcd::api(&self.version().await?) else { return Err(ClientError::NoV3) };
+        let Api::V3 { prefix } = etcd_rules::api(&self.version().await?) else { return Err(ClientError::NoV3) };
         let answer = self.question(prefix, "auth/user/get", &json!({ "name": user })).await?;
-        Ok(etcd::has_root(answer.status, &answer.body))
+        Ok(etcd_rules::has_root(answer.status, &answer.body))
     }
 
     /// Defragments the member's database. Until this is finished the member answers no other request, and it answers this one only at the end.
@@ -400,16 +399,16 @@ impl Client {
 
     /// Validates or enables a downgrade to the version's minor.
     pub(super) async fn downgrade(&self, action: &str, version: &semver::Version) -> Result<(), ClientError> {
-        let Api::V3 { prefix } = etcd::api(&self.version().await?) else { return Err(ClientError::NoV3) };
+        let Api::V3 { prefix } = etcd_rules::api(&self.version().await?) else { return Err(ClientError::NoV3) };
         let path = format!("{prefix}/maintenance/downgrade");
-        let body = etcd::downgrade_to(action, version);
+        let body = etcd_rules::downgrade_to(action, version);
         let answer = self.json("POST", &path, &body, CHANGE).await?;
-        Ok(etcd::downgrade_taken(answer.status, &answer.body)?)
+        Ok(etcd_rules::downgrade_taken(answer.status, &answer.body)?)
     }
 
     /// Reads through raft: this member and a quorum answer together.
     pub(super) async fn read(&self) -> Result<(), ClientError> {
-        match etcd::api(&self.version().await?) {
+        match etcd_rules::api(&self.version().await?) {
             Api::V2 => self.read_v2().await,
             Api::V3 { prefix } => self.read_v3(prefix).await,
         }
@@ -417,40 +416,41 @@ impl Client {
 
     async fn read_v2(&self) -> Result<(), ClientError> {
         let answer = self.get(&format!("{ABSENT_KEY}?quorum=true")).await?;
-        Ok(etcd::read_probe(answer.status, &answer.body)?)
+        Ok(etcd_rules::read_probe(answer.status, &answer.body)?)
     }
 
     async fn read_v3(&self, prefix: &str) -> Result<(), ClientError> {
-        let answer = self.question(prefix, "kv/range", &etcd::absent_key()).await?;
-        Ok(etcd::gateway_read(answer.status, &answer.body)?)
+        let answer = self.question(prefix, "kv/range", &etcd_rules::absent_key()).await?;
+        Ok(etcd_rules::gateway_read(answer.status, &answer.body)?)
     }
 
     /// Counts the keys in this member's v3 store at a revision; `None` if that revision has been compacted.
     pub(super) async fn keys_at(&self, revision: u64) -> Result<Option<KeyCount>, ClientError> {
-        let Api::V3 { prefix } = etcd::api(&self.version().await?) else { return Err(ClientError::NoV3) };
-        let answer = self.json("POST", &format!("{prefix}/kv/range"), &etcd::keys_at(revision), WHOLE_STORE).await?;
-        Ok(etcd::gateway_count(answer.status, &answer.body)?)
+        let Api::V3 { prefix } = etcd_rules::api(&self.version().await?) else { return Err(ClientError::NoV3) };
+        let answer =
+            self.json("POST", &format!("{prefix}/kv/range"), &etcd_rules::keys_at(revision), WHOLE_STORE).await?;
+        Ok(etcd_rules::gateway_count(answer.status, &answer.body)?)
     }
 
     /// Returns the hash of this member's keys at a revision; `None` if the member cannot compute it. The member reads all keys for it.
     pub(super) async fn key_hash(&self, revision: u64) -> Result<Option<KeyHash>, ClientError> {
-        let Api::V3 { prefix } = etcd::api(&self.version().await?) else { return Err(ClientError::NoV3) };
+        let Api::V3 { prefix } = etcd_rules::api(&self.version().await?) else { return Err(ClientError::NoV3) };
         let path = format!("{prefix}/maintenance/hashkv");
-        let body = etcd::key_hash_at(revision);
+        let body = etcd_rules::key_hash_at(revision);
         let answer = self.json("POST", &path, &body, WHOLE_STORE).await?;
-        Ok(etcd::key_hash(answer.status, &answer.body)?)
+        Ok(etcd_rules::key_hash(answer.status, &answer.body)?)
     }
 
     /// Grants a lease of the v3 store and returns its ID.
     pub(super) async fn lease(&self, prefix: &str, seconds: u64) -> Result<u64, ClientError> {
-        let answer = self.call(prefix, "lease/grant", &etcd::lease_of(seconds)).await?;
-        Ok(etcd::lease_granted(answer.status, &answer.body)?)
+        let answer = self.call(prefix, "lease/grant", &etcd_rules::lease_of(seconds)).await?;
+        Ok(etcd_rules::lease_granted(answer.status, &answer.body)?)
     }
 
     /// Counts the keys of the whole v2 store and returns the store's index at that very moment: both are read under one lock (etcd v2.0.5
     /// store/store.go, `Get`, read 2026-11-28). Under load, the keys would be some writes ahead of an index that was read earlier.
     pub(super) async fn keys(&self, deadline: Duration) -> Result<(KeyCount, u64), ClientError> {
         let answer = self.ask("/v2/keys/?recursive=true&sorted=false", deadline, STORE_CAP).await?;
-        Ok((etcd::count_keys(answer.status, &answer.body)?, header(&answer, "X-Etcd-Index", 10)?))
+        Ok((etcd_rules::count_keys(answer.status, &answer.body)?, header(&answer, "X-Etcd-Index", 10)?))
     }
 }

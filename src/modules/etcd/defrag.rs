@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 use semver::Version;
 use serde_json::{Map, Value, json};
 
-use crate::etcd::{self, Alarm, Api, Behind, MemberView, StoreState, Worth};
+use crate::contract::row::{Argument, NeedsTurn, Row, Shape};
+use crate::etcd_rules::{self, Alarm, Api, Behind, MemberView, StoreState, Worth};
 use crate::events::{Cause, Fault, Kind};
-use crate::modules::contract::row::{Argument, NeedsTurn, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::playbook::Variable;
 use crate::remote::HttpResponse;
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
 use super::cluster::at_work;
 use super::cluster::survey::{Survey, fault_by_quorum, serving, survey};
@@ -52,7 +52,7 @@ pub(crate) const ROW: Row = Row {
     ],
     needs_turn: NeedsTurn::Always,
     module: Some(&EtcdDefrag),
-    ..crate::modules::etcd::no_time_limit(
+    ..crate::etcd::no_time_limit(
         "etcd_defrag",
         "defragments a member's database, which returns its free pages to the disk",
     )
@@ -120,8 +120,8 @@ impl<'c> Turn<'c> {
         at_work::wait(call, unit).await?;
         let facts = Facts::gather(call.fleet, &call.probe, unit).await?;
         let view = facts.awaited_view(call).await?;
-        etcd::may_defragment(&view.version.server).map_err(|why| refused(call.host, why))?;
-        let (Api::V3 { prefix }, Some(store)) = (etcd::api(&view.version), view.store.clone()) else {
+        etcd_rules::may_defragment(&view.version.server).map_err(|why| refused(call.host, why))?;
+        let (Api::V3 { prefix }, Some(store)) = (etcd_rules::api(&view.version), view.store.clone()) else {
             return Err(refused(call.host, "the v3 API is not available yet: the cluster version is below 3.0"));
         };
         // The alarm is the reason for the defragmentation; apart from it, the members must be healthy.
@@ -199,7 +199,7 @@ impl<'c> Turn<'c> {
         let call = self.call;
         let version = self.version();
         let left = self.facts.data.dir.join("member/snap/db.tmp");
-        if let Some(mended) = etcd::merges_leftovers(version)
+        if let Some(mended) = etcd_rules::merges_leftovers(version)
             && call.probe.stat(&left, false).await?.is_some()
         {
             let what = format!(
@@ -209,7 +209,7 @@ impl<'c> Turn<'c> {
             );
             return Err(refused(call.host, what));
         }
-        let Some(mended) = etcd::loses_by_snapshot(version) else { return Ok(()) };
+        let Some(mended) = etcd_rules::loses_by_snapshot(version) else { return Ok(()) };
         let begun = Instant::now();
         let before = self.newest_entry().await;
         tokio::time::sleep(RATE).await;
@@ -220,7 +220,7 @@ impl<'c> Turn<'c> {
              much ({rate} entries a second) that this"
         );
         let next = format!("defragment while clients write less, or upgrade to {mended} first, which fixes this");
-        match etcd::falls_behind(self.store.db_size, rate) {
+        match etcd_rules::falls_behind(self.store.db_size, rate) {
             Behind::No => Ok(()),
             Behind::OnSlowDisk => {
                 let text = format!("{}: {what} may happen on a slow disk; {next}", call.host);
@@ -239,7 +239,7 @@ impl<'c> Turn<'c> {
     async fn defragment(&self) -> Result<u64, Failure> {
         let call = self.call;
         let host = self.call.host;
-        let patience = etcd::patience(self.store.db_size);
+        let patience = etcd_rules::patience(self.store.db_size);
         let act = format!("defragment, {}", self.words());
         (call.say)(Kind::ActBegins { host: host.to_owned(), act })?;
         let begun = Instant::now();
@@ -347,7 +347,7 @@ impl<'c> Turn<'c> {
             let told = told.as_ref().map_err(|why| self.still_armed(&format!("{host}: {why}")))?;
             let store = told.store.clone().unwrap_or_default();
             let facts = self.survey.facts.get(host).and_then(|facts| facts.as_ref().ok());
-            let quota = facts.and_then(|facts| etcd::quota_of_database(&store, &facts.flags));
+            let quota = facts.and_then(|facts| etcd_rules::quota_of_database(&store, &facts.flags));
             let Some(quota) = quota else {
                 return Err(
                     self.still_armed(&format!("the quota of {host} is unknown: it is set in a configuration file"))

@@ -5,15 +5,15 @@ use std::time::{Duration, Instant};
 use semver::Version;
 use serde_json::{Map, json};
 
-use super::cluster::survey::{PAUSE, Survey, survey};
-use super::release::versions;
-use super::release::versions::version_argument;
-use super::{UNIT, VERSION};
-use crate::etcd::{self, ClusterVersion, ClusterView, HopRefusal, MemberView, Rules, WayBack, minor_of};
+use crate::contract::row::{Argument, NeedsTurn, Row, Shape};
+use crate::etcd_rules::{self, ClusterVersion, ClusterView, HopRefusal, MemberView, Rules, WayBack, minor_of};
 use crate::events::{Fault, Kind};
-use crate::modules::contract::row::{Argument, NeedsTurn, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
+
+use super::cluster::survey::{PAUSE, Survey, survey};
+use super::release::versions::{self, version_argument};
+use super::{UNIT, VERSION};
 
 /// The argument that allows a lower version, which modules otherwise refuse.
 pub(super) const DOWNGRADE: Argument = Argument::new(
@@ -33,7 +33,7 @@ pub(crate) const ROW: Row = Row {
     returns: &[("enabled", "whether this task started the downgrade")],
     needs_turn: NeedsTurn::Always,
     module: Some(&EtcdDowngrade),
-    ..crate::modules::etcd::no_time_limit(
+    ..crate::etcd::no_time_limit(
         "etcd_downgrade",
         "downgrades the cluster's data by one minor version, before the first member runs a lower binary",
     )
@@ -43,7 +43,7 @@ struct EtcdDowngrade;
 
 /// Applies the rules for a step in the direction that the call asks for.
 pub(super) fn judged(call: &Call<'_>, rules: &Rules, from: &Version, to: &Version) -> Result<WayBack, HopRefusal> {
-    if call.flag("downgrade") { etcd::judge_down(rules, from, to) } else { etcd::judge(rules, from, to) }
+    if call.flag("downgrade") { etcd_rules::judge_down(rules, from, to) } else { etcd_rules::judge(rules, from, to) }
 }
 
 impl Module for EtcdDowngrade {

@@ -2,13 +2,12 @@
 
 use serde_json::{Map, json};
 
-use crate::modules::contract::row::{CheckMode, Row};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{CheckMode, Row};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome};
 
 use super::UNIT;
-use super::cluster::at_work;
-use super::cluster::quorum;
+use super::cluster::{at_work, quorum};
 use super::host::certificates;
 use super::host::facts::{Facts, cluster_text};
 
@@ -19,7 +18,7 @@ pub(crate) const ROW: Row = Row {
     facts: &["etcd"],
     check: CheckMode::Runs,
     module: Some(&EtcdFacts),
-    ..crate::modules::etcd::row(
+    ..crate::etcd::row(
         "etcd_facts",
         "gathers facts about etcd on the host from the running process: unit, process, data and member",
     )
@@ -59,7 +58,7 @@ impl Module for EtcdFacts {
                 "wal_dir": facts.data.wal_dir.as_str(),
                 "member": view.name,
                 "role": if view.leader == Some(view.id) { "leader" } else { "follower" },
-                "healthy": view.health == crate::etcd::Health::Healthy && view.read.is_ok(),
+                "healthy": view.health == crate::etcd_rules::Health::Healthy && view.read.is_ok(),
                 "note": note,
                 "id": format!("{:x}", view.id),
                 "cluster_id": format!("{:x}", view.cluster),

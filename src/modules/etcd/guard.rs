@@ -8,15 +8,15 @@ mod mending;
 mod shared_lock;
 mod verdict;
 
-use crate::etcd::{self, Alarm, Rank};
+use crate::contract::arguments::boolean;
+use crate::etcd_rules::{self, Alarm, Rank};
 use crate::events::{Fault, Kind};
-use crate::modules::contract::arguments::boolean;
-use crate::modules::guards::guard::shutdowns::warn;
-use crate::modules::guards::guard::waits::unless_stopped;
-use crate::modules::guards::guard::{AnyTask, Ask, Choice, Guard};
-use crate::modules::{Failure, Fleet};
+use crate::guards::guard::shutdowns::warn;
+use crate::guards::guard::waits::unless_stopped;
+use crate::guards::guard::{AnyTask, Ask, Choice, Guard};
 use crate::playbook::TaskOrder;
 use crate::transport::BoxFuture;
+use crate::{Failure, Fleet};
 
 pub(super) use any_task::back;
 
@@ -121,7 +121,7 @@ async fn look(
     }
     let fault = seen.fault(ask.fleet, fault_of(&seen.view));
     let view = seen.view;
-    let ranked = if ask.order == TaskOrder::LeaderLast { etcd::next(&view, ask.remaining) } else { None };
+    let ranked = if ask.order == TaskOrder::LeaderLast { etcd_rules::next(&view, ask.remaining) } else { None };
     let first = ask.remaining.first().map(|host| (host.as_str(), Rank::Follower));
     let Some((host, rank)) = ranked.or(first) else {
         return Err(Failure::new(Fault::Bug, "the guard was called without a host"));

@@ -4,11 +4,11 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Map, json};
 
-use crate::etcd::{ClusterVersion, ClusterView, MemberView, may_stop, minor_of, since};
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
+use crate::etcd_rules::{ClusterVersion, ClusterView, MemberView, may_stop, minor_of, since};
 use crate::events::{Cause, Fault, Kind};
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome};
 
 use super::UNIT;
 use super::cluster::same_data::same_data;
@@ -46,7 +46,7 @@ pub(crate) const ROW: Row = Row {
     check: CheckMode::Runs,
     preflight_local: Some(|args, _| versions::number(args, "cluster_version").into_iter().collect()),
     module: Some(&EtcdHealth),
-    ..crate::modules::etcd::must_succeed("etcd_health", "waits until all members are healthy and in agreement")
+    ..crate::etcd::must_succeed("etcd_health", "waits until all members are healthy and in agreement")
 };
 
 struct EtcdHealth;
@@ -276,14 +276,14 @@ fn too_late(look: &Look, goal: Option<(u64, u64)>, reason: &str, limit: Duration
     )
 }
 
-fn may_stop_any(view: &ClusterView) -> Result<(), crate::etcd::NotNow> {
+fn may_stop_any(view: &ClusterView) -> Result<(), crate::etcd_rules::NotNow> {
     view.hosts.keys().next().map_or(Ok(()), |host| may_stop(view, host, true))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::etcd::MemberEntry;
+    use crate::etcd_rules::MemberEntry;
 
     /// Two members that serve, and a third host in this state.
     fn look(members: u64, not_asked: bool) -> Look {

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, json};
 
-use crate::etcd::initial_cluster;
+use crate::contract::row::Row;
+use crate::etcd_rules::initial_cluster;
 use crate::events::Kind;
-use crate::modules::contract::row::Row;
-use crate::modules::{Call, Failure, Module, Outcome};
 use crate::remote::{Attributes, UnitAction};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome};
 
 use super::host::facts::Facts;
 use super::start::rewriting::with_option;
@@ -22,7 +22,7 @@ pub(crate) const ROW: Row = Row {
     arguments: &[UNIT],
     returns: &[("files", "the files that were changed")],
     module: Some(&EtcdInitialCluster),
-    ..crate::modules::etcd::row(
+    ..crate::etcd::row(
         "etcd_initial_cluster",
         "names the cluster's current members where the member's files set `initial-cluster`, without a restart",
     )

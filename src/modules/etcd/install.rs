@@ -6,12 +6,12 @@ use std::path::Path;
 use semver::Version;
 use serde_json::{Map, Value, json};
 
-use crate::etcd::{self, option_of_variable, since, variable_of_option};
+use crate::contract::row::{Argument, Row, Shape};
+use crate::etcd_rules::{self, option_of_variable, since, variable_of_option};
 use crate::events::{Fault, Kind};
-use crate::modules::contract::row::{Argument, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Attributes, Change, RemotePath, UnitAction};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
 use super::host::facts::machine;
 use super::host::tool::programs;
@@ -50,7 +50,7 @@ pub(crate) const ROW: Row = Row {
     returns: &[("unit", "the unit that starts etcd"), ("data_dir", "the data directory")],
     preflight_local: Some(release::on_paper),
     module: Some(&EtcdInstall),
-    ..crate::modules::etcd::must_succeed("etcd_install", "sets etcd up on a host that has none, without starting it")
+    ..crate::etcd::must_succeed("etcd_install", "sets etcd up on a host that has none, without starting it")
 };
 
 const PROGRAMS: &str = "/usr/local/bin";
@@ -120,7 +120,7 @@ async fn install(call: &Call<'_>) -> Result<Outcome, Failure> {
     }
     let data = options.entry("data-dir".to_owned()).or_insert_with(|| DATA.to_owned()).clone();
     let machine = machine(call.fleet, &call.probe).await?;
-    if let Some(arch) = etcd::wants_arch(&machine, &version) {
+    if let Some(arch) = etcd_rules::wants_arch(&machine, &version) {
         options.insert("unsupported-arch".to_owned(), arch.to_owned());
     }
     let unit = unit_name(super::unit_of(call));

@@ -14,12 +14,12 @@ use std::time::Duration;
 use semver::Version;
 use serde_json::{Map, json};
 
-use crate::etcd::{ClusterView, WayBack};
+use crate::contract::row::{Argument, NeedsTurn, Row, Shape, joined};
+use crate::etcd_rules::{ClusterView, WayBack};
 use crate::events::Kind;
-use crate::modules::contract::row::{Argument, NeedsTurn, Row, Shape, joined};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::Change;
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
 use look::Look;
 pub(crate) use name::transaction_name;
@@ -71,7 +71,7 @@ pub(crate) const ROW: Row = Row {
     preflight_local: Some(on_paper),
     needs_turn: NeedsTurn::Always,
     module: Some(&EtcdMember),
-    ..crate::modules::etcd::no_time_limit(
+    ..crate::etcd::no_time_limit(
         "etcd_member",
         "stops a member, swaps its binary and files, and starts it; reverts everything if that fails",
     )

@@ -35,9 +35,9 @@ mod restore;
 mod stage;
 mod start;
 
-use crate::modules::Call;
-use crate::modules::contract::row::{Argument, Row, Shape};
-use crate::modules::guards::guard::LOCK;
+use crate::Call;
+use crate::contract::row::{Argument, Row, Shape};
+use crate::guards::guard::LOCK;
 
 pub use guard::EtcdGuard;
 

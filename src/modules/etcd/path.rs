@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use semver::Version;
 use serde_json::{Map, Value, json};
 
-use crate::etcd::{self, Api, ENABLE_V2, First, MemberView, Rules, Step, WayBack};
+use crate::contract::row::{Argument, CheckMode, Row, Shape, joined};
+use crate::etcd_rules::{self, Api, ENABLE_V2, First, MemberView, Rules, Step, WayBack};
 use crate::events::{Fault, Kind, PathStep};
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape, joined};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
 use super::ORIGIN;
 use super::checks::auth_hop::{self, ACCEPT_AUTH_HOP};
@@ -55,7 +55,7 @@ pub(crate) const ROW: Row = Row {
         problems
     }),
     module: Some(&EtcdPath),
-    ..crate::modules::etcd::row("etcd_path", "plans the upgrade path to a version: one minor at a time, through the available releases")
+    ..crate::etcd::row("etcd_path", "plans the upgrade path to a version: one minor at a time, through the available releases")
 };
 
 struct EtcdPath;
@@ -165,7 +165,7 @@ fn steps(
     }
     let at_hand = at_hand.unwrap_or_default();
     let down = call.flag("downgrade");
-    let way = if down { etcd::path_down } else { etcd::path };
+    let way = if down { etcd_rules::path_down } else { etcd_rules::path };
     let mut running: Vec<Version> = running.into_iter().collect();
     if down {
         running.reverse();
@@ -174,7 +174,7 @@ fn steps(
     let from = running.next();
     let ahead = running.next();
     let Some(from) = from else { return Err(refused(call.host, "no member was queried")) };
-    let fault = |fault: etcd::PathFault| refused(call.host, fault);
+    let fault = |fault: etcd_rules::PathFault| refused(call.host, fault);
     let Some(ahead) = ahead else { return way(rules, &from, to, &at_hand).map_err(fault) };
     if let Some(third) = running.next() {
         let what = format!(
@@ -322,11 +322,11 @@ async fn v2_data(
 ) -> Result<(), Failure> {
     let told = |facts: &Facts| facts.flags.tells_v2() == Some(true);
     let all_told = survey.facts.values().flatten().all(told);
-    let Some(end) = etcd::end_of_v2(steps, all_told) else { return Ok(()) };
+    let Some(end) = etcd_rules::end_of_v2(steps, all_told) else { return Ok(()) };
     let Some((Ok(facts), member)) = survey.facts.get(call.host).zip(view.get(call.host)) else {
         return Err(refused(call.host, "it is not a host of the play"));
     };
-    let served = match etcd::api(&member.version) {
+    let served = match etcd_rules::api(&member.version) {
         Api::V2 => true,
         // From 3.4 on, members serve it only if it was enabled.
         Api::V3 { prefix } => prefix != "/v3" || told(facts),
@@ -350,7 +350,7 @@ async fn v2_data(
                 "the v2 store has keys ({}), and its API ends with {}: clients that use it will stop working, and 3.6 does not start on such data\n\
                  stop at 3.3, or set `etcd_v2_data=migrate` to move the keys into the v3 store just before that, `etcd_v2_data=delete`, \
                  or `etcd_v2_data=stop` to end at 3.5 with members that still serve the v2 API",
-                etcd::first_names(top.iter().map(String::as_str)),
+                etcd_rules::first_names(top.iter().map(String::as_str)),
                 last.to
             );
             return Err(refused(call.host, what));
@@ -371,13 +371,13 @@ async fn v2_data(
 /// Ends the path before the first release that no longer serves the v2 API, and reports that.
 fn stop(call: &Call<'_>, top: &[String], steps: &mut Vec<Step>) -> Result<(), Failure> {
     let wanted = steps.last().map(|step| step.to.to_string()).unwrap_or_default();
-    if !etcd::stop_with_v2(steps) {
+    if !etcd_rules::stop_with_v2(steps) {
         return Ok(());
     }
     let there = steps.last().map(|step| step.to.to_string()).unwrap_or_default();
     let text = format!(
         "the upgrade path ends at {there}, not at {wanted}: the v2 store has keys ({}), and `v2_data` is set to stop where its API ends",
-        etcd::first_names(top.iter().map(String::as_str))
+        etcd_rules::first_names(top.iter().map(String::as_str))
     );
     (call.say)(Kind::Warning { text })
 }

@@ -3,23 +3,18 @@
 use semver::Version;
 use serde_json::{Map, Value, json};
 
-use crate::etcd::{self, ClusterVersion, ClusterView, Flags, MemberView, WayBack, minor_of, since};
+use crate::contract::row::{Argument, CheckMode, Retry, Row, Shape, joined};
+use crate::etcd_rules::{self, ClusterVersion, ClusterView, Flags, MemberView, WayBack, minor_of, since};
 use crate::events::Kind;
-use crate::modules::contract::row::{Argument, CheckMode, Retry, Row, Shape, joined};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::UnitState;
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
-use super::backup;
 use super::checks::auth_hop::{self, ACCEPT_AUTH_HOP};
-use super::checks::companions;
-use super::checks::outlook;
-use super::checks::peer_names;
-use super::checks::room;
-use super::cluster::at_work;
-use super::cluster::quorum;
+use super::checks::{companions, outlook, peer_names, room};
 use super::cluster::same_data::same_data;
 use super::cluster::survey::{PAUSE, Patience, Survey, joint_survey};
+use super::cluster::{at_work, quorum};
 use super::downgrade::{DOWNGRADE, judged};
 use super::host::certificates;
 use super::host::facts::{Facts, cluster_text};
@@ -30,11 +25,10 @@ use super::member::Times;
 use super::release::rules::rules;
 use super::release::scratch;
 use super::release::versions::{parsed, version_argument};
-use super::stage;
 use super::start::files::{Files, has_files, on_paper};
 use super::start::others;
 use super::start::rewriting::{Hop, KEEP_V2, ROLL, is_due};
-use super::{ACCEPT_DOWNTIME, ORIGIN};
+use super::{ACCEPT_DOWNTIME, ORIGIN, backup, stage};
 
 /// The module's table.
 pub(crate) const ROW: Row = Row {
@@ -56,7 +50,7 @@ pub(crate) const ROW: Row = Row {
     preflight_local: Some(on_paper),
     begins_anew: Retry::Always,
     module: Some(&EtcdPreflight),
-    ..crate::modules::etcd::must_succeed(
+    ..crate::etcd::must_succeed(
         "etcd_preflight",
         "checks that the rolling play can succeed, before anything is changed",
     )
@@ -311,7 +305,7 @@ fn unsettled(view: &ClusterView, target: &Version) -> Option<String> {
 fn one_way(call: &Call<'_>, survey: &Survey, version: &Version, target: &Version) -> Result<(), Failure> {
     let first = call.fleet.hosts().first().is_some_and(|host| host == call.host);
     let asks = version != target
-        && etcd::judge(&rules(call)?, version, target).is_ok_and(|way_back| way_back != WayBack::Always);
+        && etcd_rules::judge(&rules(call)?, version, target).is_ok_and(|way_back| way_back != WayBack::Always);
     if !first || !asks {
         return Ok(());
     }
@@ -325,7 +319,7 @@ fn one_way(call: &Call<'_>, survey: &Survey, version: &Version, target: &Version
 /// Returns why the last of that many members is not rolled back automatically, if so.
 fn not_back(members: usize, in_the_clear: bool, version: &Version, target: &Version) -> Option<String> {
     match members {
-        1 if etcd::refuses_risen(version) => None,
+        1 if etcd_rules::refuses_risen(version) => None,
         1 => Some(format!(
             "the cluster has one member, and {version} silently starts in a cluster that has been upgraded past it: if {target} does not \
              serve, the member stays on it instead of going back to {version} automatically"

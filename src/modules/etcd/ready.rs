@@ -6,13 +6,14 @@ mod migrate;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
+use migrate::Migration;
 use serde_json::{Map, Value, json};
 
-use crate::etcd::{self, Api, First, MemberView};
+use crate::contract::row::{Argument, CheckMode, NeedsTurn, Row, Shape};
+use crate::etcd_rules::{self, Api, First, MemberView};
 use crate::events::{Fault, Kind};
-use crate::modules::contract::row::{Argument, CheckMode, NeedsTurn, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
 use super::UNIT;
 use super::checks::v2_hidden;
@@ -20,7 +21,6 @@ use super::client::Client;
 use super::cluster::survey::{Survey, survey};
 use super::host::facts::Facts;
 use super::start::often::EVERY;
-use migrate::Migration;
 
 /// The argument for what must follow a hop.
 pub(super) const THEN: Argument = Argument::new(
@@ -44,7 +44,7 @@ pub(crate) const ROW: Row = Row {
     check: CheckMode::Runs,
     needs_turn: NeedsTurn::Always,
     module: Some(&EtcdReady),
-    ..crate::modules::etcd::no_time_limit("etcd_ready", "does what must be done on one version before the next hop")
+    ..crate::etcd::no_time_limit("etcd_ready", "does what must be done on one version before the next hop")
 };
 
 struct EtcdReady;
@@ -137,7 +137,7 @@ impl<'c> Work<'c> {
     }
 
     fn prefix(&self) -> Result<&'static str, Failure> {
-        match etcd::api(&self.view.version) {
+        match etcd_rules::api(&self.view.version) {
             Api::V3 { prefix } => Ok(prefix),
             Api::V2 => Err(self.failed("the v3 API is not served yet: the cluster version is below 3.0")),
         }
@@ -212,7 +212,8 @@ impl<'c> Work<'c> {
             let facts = facts.as_ref().map_err(Clone::clone)?;
             let folder = facts.data.dir.join("member/snap");
             let files = self.call.fleet.probe(host).await?.list(&folder).await?;
-            let youngest = files.iter().filter_map(|file| etcd::snapshot_index(&file.name)).max().unwrap_or_default();
+            let youngest =
+                files.iter().filter_map(|file| etcd_rules::snapshot_index(&file.name)).max().unwrap_or_default();
             if youngest < goal {
                 return Ok(Some((host.clone(), youngest)));
             }

@@ -16,11 +16,11 @@ pub(super) use base16ct::lower::encode_string as hex;
 use semver::Version;
 use sha2::{Digest, Sha256};
 
-use crate::etcd::{self, Architecture, Checksums};
+use crate::etcd_rules::{self, Architecture, Checksums};
 use crate::events::Fault;
 use crate::inventory::{Node, Problem};
-use crate::modules::writing::local::find_from_here;
-use crate::modules::{Call, Failure};
+use crate::writing::local::find_from_here;
+use crate::{Call, Failure};
 use unpacked::Unpacked;
 
 /// The largest binary that etcd has released has 27 MB; more than 512 MiB is not etcd and would fill a disk.
@@ -75,7 +75,7 @@ pub(super) fn on_paper(args: &Node, playbook_dir: &Path) -> Vec<Problem> {
         problems.extend(what.map(|what| Problem::new(&node.place, what)));
     }
     if let Some(node) = named("binary_sha256")
-        && node.as_str().and_then(etcd::sha256_from_hex).is_none()
+        && node.as_str().and_then(etcd_rules::sha256_from_hex).is_none()
     {
         problems.push(Problem::new(&node.place, "expected the 64 hex digits of a SHA-256"));
     }
@@ -119,7 +119,7 @@ impl Origin {
         let local = |text: &str| find_from_here(call.playbook_dir, text).map_err(input);
         match (call.text("releases"), call.text("binary"), call.text("binary_sha256")) {
             (None, Some(binary), Some(sum)) => {
-                let sum = etcd::sha256_from_hex(sum)
+                let sum = etcd_rules::sha256_from_hex(sum)
                     .ok_or_else(|| input("binary_sha256: expected the 64 hex digits of a SHA-256"))?;
                 Ok(Self::Plain(local(binary)?, sum))
             }
@@ -136,7 +136,7 @@ impl Origin {
         let Self::Releases(folder) = self else { return Ok(BTreeSet::new()) };
         let (_, sums) = sums(folder).map_err(input)?;
         let there = sums.names().filter(|name| folder.join(name).is_file());
-        Ok(there.filter_map(|name| etcd::version_of_archive(name, machine)).collect())
+        Ok(there.filter_map(|name| etcd_rules::version_of_archive(name, machine)).collect())
     }
 
     /// Returns the program `name` of that version for that machine, verified; unpacked into `into` if it is in an archive.
@@ -158,7 +158,7 @@ impl Origin {
                 let archive = [folder.display().to_string(), version.to_string(), machine.to_owned()];
                 let unpack = || unpacked::unpack(&verified_archive(folder, version, machine)?, version, into);
                 let lacks = || {
-                    let archive = folder.join(etcd::archive_name(version, machine));
+                    let archive = folder.join(etcd_rules::archive_name(version, machine));
                     input(format!("{}: it contains no program `{name}`", archive.display()))
                 };
                 checked(unpacked.once(archive, name, unpack)?.ok_or_else(lacks)?, machine)
@@ -236,7 +236,7 @@ fn sums(folder: &Path) -> Result<(PathBuf, Checksums), String> {
 
 /// Returns the archive of that version, after comparing its checksum with the one in SHA256SUMS.
 fn verified_archive(folder: &Path, version: &Version, machine: &str) -> Result<PathBuf, Failure> {
-    let name = etcd::archive_name(version, machine);
+    let name = etcd_rules::archive_name(version, machine);
     let (list, sums) = sums(folder).map_err(input)?;
     let want = sums.of(&name).ok_or_else(|| {
         let listed: Vec<&str> = sums.names().take(20).collect();
@@ -256,8 +256,9 @@ fn checked(binary: Binary, machine: &str) -> Result<Binary, Failure> {
         .and_then(|mut file| file.read(&mut head))
         .map_err(|e| input(format!("{}: {e}", path.display())))?;
     let refuse = |what: String| Failure::new(Fault::Refused, format!("{}: {what}", path.display()));
-    let built = etcd::architecture(head.get(..read).unwrap_or_default()).map_err(|fault| refuse(fault.to_string()))?;
-    match etcd::architecture_of_machine(machine) {
+    let built =
+        etcd_rules::architecture(head.get(..read).unwrap_or_default()).map_err(|fault| refuse(fault.to_string()))?;
+    match etcd_rules::architecture_of_machine(machine) {
         Some(host) if host == built => Ok(binary),
         Some(Architecture(host)) => Err(refuse(format!(
             "built for another machine\nexpected {host} (uname -m of the host)\nfound    {}",

@@ -4,12 +4,12 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Map, json};
 
-use crate::etcd::{self, Api, ClusterView, Removal, RemovalRefusal, may_remove, since};
+use crate::contract::row::{Argument, Row, Shape};
+use crate::etcd_rules::{self, Api, ClusterView, Removal, RemovalRefusal, may_remove, since};
 use crate::events::{Fault, Kind};
-use crate::modules::contract::row::{Argument, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{GateOrder, UnitAction};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
 use super::cluster::at_work;
 use super::cluster::survey::{PAUSE, Survey, survey};
@@ -39,7 +39,7 @@ pub(crate) const ROW: Row = Row {
     )],
     facts: &["etcd_removed"],
     module: Some(&EtcdRemove),
-    ..crate::modules::etcd::must_succeed(
+    ..crate::etcd::must_succeed(
         "etcd_remove",
         "removes a member from its cluster for good, if the others keep the quorum",
     )
@@ -156,7 +156,7 @@ async fn hand_over(call: &Call<'_>, survey: &Survey, removal: &Removal) -> Resul
     let Some(host) = removal.host.as_deref().filter(|_| removal.leads) else { return Ok(()) };
     let client = &asked(call, survey, host)?.client;
     let version = client.version().await.map_err(|error| refused(host, error))?;
-    let Api::V3 { prefix } = etcd::api(&version) else { return Ok(()) };
+    let Api::V3 { prefix } = etcd_rules::api(&version) else { return Ok(()) };
     if !since::MOVES_LEADERSHIP.holds(&version.server) {
         return Ok(());
     }
@@ -175,7 +175,7 @@ async fn hand_over(call: &Call<'_>, survey: &Survey, removal: &Removal) -> Resul
 async fn drop_member(call: &Call<'_>, facts: &Facts, id: u64) -> Result<(), Failure> {
     let client = &facts.client;
     let version = client.version().await.map_err(|error| refused(&facts.host(), error))?;
-    let told = match etcd::api(&version) {
+    let told = match etcd_rules::api(&version) {
         Api::V2 => client.send("DELETE", &format!("/v2/members/{id:x}"), &json!({})).await,
         Api::V3 { prefix } => {
             client.send("POST", &format!("{prefix}/cluster/member/remove"), &json!({ "ID": id.to_string() })).await
@@ -208,7 +208,7 @@ async fn settled(call: &Call<'_>, survey: &Survey, removal: &Removal) -> Result<
         let voters = removal.left.iter().filter(|entry| !entry.learner).count();
         let reason = if knows(removal.member.id) {
             "the member is still in the member list"
-        } else if others.len() < etcd::quorum(voters) {
+        } else if others.len() < etcd_rules::quorum(voters) {
             "too few of the remaining members serve"
         } else {
             return Ok(());
@@ -233,7 +233,8 @@ async fn host_called(call: &Call<'_>, unit: &str, name: &str) -> Option<String> 
         let Ok(unit) = unit_on(call.fleet, &probe, unit).await else { continue };
         let Ok(state) = probe.unit(&unit).await else { continue };
         let command = next_command(&probe, &Seen::default(), &unit, &state).await;
-        if command.is_ok_and(|(argv, environment)| etcd::Flags::from_process(&argv, &environment).name() == name) {
+        if command.is_ok_and(|(argv, environment)| etcd_rules::Flags::from_process(&argv, &environment).name() == name)
+        {
             return Some(host);
         }
     }
@@ -274,6 +275,6 @@ fn serving(survey: &Survey, wanted: impl Fn(&str) -> bool) -> Vec<&String> {
 }
 
 /// The addresses that clients need from now on.
-fn endpoints(members: &[etcd::MemberEntry]) -> Vec<&String> {
+fn endpoints(members: &[etcd_rules::MemberEntry]) -> Vec<&String> {
     members.iter().filter(|member| !member.learner).flat_map(|member| &member.client_urls).collect()
 }

@@ -1,17 +1,20 @@
 //! `etcd_renew`: replaces a member's certificates, or the authorities that it trusts, and tells whether the member must restart for that.
 
+mod files;
+
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use files::{Round, Slot, plan, slots};
 use jiff::Timestamp;
 use serde_json::{Map, json};
 
-use crate::etcd::since;
+use crate::contract::row::{Argument, Row, Shape};
+use crate::etcd_rules::since;
 use crate::events::Kind;
-use crate::modules::contract::row::{Argument, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Attributes, Change, GateOrder, RemotePath, Tls, UnitAction};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
 use super::checks::peer_names::ALLOW;
 use super::cluster::at_work;
@@ -21,10 +24,6 @@ use super::host::issued::authority;
 use super::host::launch::newer;
 use super::host::program::version_of;
 use super::{ACCEPT_DOWNTIME, LOCK, UNIT};
-
-mod files;
-
-use files::{Round, Slot, plan, slots};
 
 /// The row of `etcd_renew` in the table of modules.
 pub(crate) const ROW: Row = Row {
@@ -60,7 +59,7 @@ pub(crate) const ROW: Row = Row {
         ("stays", "why the member keeps its certificates, although the folder has the authority's key"),
     ],
     module: Some(&EtcdRenew),
-    ..crate::modules::etcd::must_succeed("etcd_renew", "replaces a member's certificates or the authorities that it trusts")
+    ..crate::etcd::must_succeed("etcd_renew", "replaces a member's certificates or the authorities that it trusts")
 };
 
 /// The arguments are pairs of a new file and its place. Keeps a copy of each old file beside it.

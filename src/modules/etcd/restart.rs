@@ -5,15 +5,14 @@ mod mend;
 use semver::Version;
 use serde_json::json;
 
-use crate::etcd::{Rules, WayBack};
+use crate::contract::row::{Argument, NeedsTurn, Row, Shape};
+use crate::etcd_rules::{Rules, WayBack};
 use crate::events::{Fault, Kind};
-use crate::modules::contract::row::{Argument, NeedsTurn, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Change, SURROUNDINGS, UnitAction};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
-use super::checks::companions;
-use super::checks::{peer_names, room};
+use super::checks::{companions, peer_names, room};
 use super::cluster::at_work;
 use super::cluster::broken::Mending;
 use super::cluster::survey::{joint_survey, survey};
@@ -57,10 +56,7 @@ pub(crate) const ROW: Row = Row {
     ],
     needs_turn: NeedsTurn::Unless("phase", "check"),
     module: Some(&EtcdRestart),
-    ..crate::modules::etcd::no_time_limit(
-        "etcd_restart",
-        "restarts a member unchanged, and waits until it has caught up",
-    )
+    ..crate::etcd::no_time_limit("etcd_restart", "restarts a member unchanged, and waits until it has caught up")
 };
 
 struct EtcdRestart;

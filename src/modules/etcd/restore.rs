@@ -22,17 +22,18 @@ mod v2;
 
 use std::time::Duration;
 
+use archive::Backup;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, json};
 
+use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
+use crate::etcd::host::failures::{followed_by, quoted};
+use crate::events::{Cause, Fault, Kind};
+use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
+
 use super::backup::store;
 use super::{LOCK, RELEASES, UNIT};
-use crate::events::{Cause, Fault, Kind};
-use crate::modules::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::modules::etcd::host::failures::{followed_by, quoted};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
-use crate::transport::BoxFuture;
-use archive::Backup;
 
 const BACKUP: Argument = Argument::new(
     "backup",
@@ -55,7 +56,7 @@ pub(crate) const BACKUP_CHECK: Row = Row {
     place: RunsOn::Control,
     preflight_local: Some(|args, _| store::on_paper(args, "backup")),
     module: Some(&BackupCheck),
-    ..crate::modules::etcd::row(
+    ..crate::etcd::row(
         "etcd_backup_check",
         "verifies a backup's manifest and checksum on the control machine, and that its restore is confirmed",
     )
@@ -87,7 +88,7 @@ pub(crate) const ROW: Row = Row {
     facts: &["etcd_restore"],
     preflight_local: Some(|args, _| store::on_paper(args, "backup")),
     module: Some(&EtcdRestore),
-    ..crate::modules::etcd::no_time_limit(
+    ..crate::etcd::no_time_limit(
         "etcd_restore",
         "restores a dead cluster from one proven backup, onto members that are all stopped",
     )

@@ -5,12 +5,12 @@ mod old;
 use futures_util::future::join_all;
 use serde_json::{Map, Value, json};
 
-use crate::etcd::{from_binary_output, from_tool_output, unsupported_arch};
+use crate::contract::row::{Retry, Row, joined};
+use crate::etcd_rules::{from_binary_output, from_tool_output, unsupported_arch};
 use crate::events::{Fault, Kind};
-use crate::modules::contract::row::{Retry, Row, joined};
-use crate::modules::{Call, Failure, Module, Outcome, refused};
 use crate::remote::{Change, Probe, RemotePath};
 use crate::transport::BoxFuture;
+use crate::{Call, Failure, Module, Outcome, refused};
 
 use super::ORIGIN;
 use super::checks::v2_entries;
@@ -46,7 +46,7 @@ pub(crate) const ROW: Row = Row {
     preflight_local: Some(on_paper),
     begins_anew: Retry::Always,
     module: Some(&EtcdStage),
-    ..crate::modules::etcd::must_succeed(
+    ..crate::etcd::must_succeed(
         "etcd_stage",
         "puts the new binary, and the files that are swapped with it, beside the old ones",
     )

@@ -4,19 +4,18 @@
 
 use serde_json::Value;
 
+use crate::contract::arguments::is_template;
+use crate::contract::row::{Argument, Retry, RoleFile, Row, Shape, joined};
 use crate::events::Fault;
+use crate::files::copy;
 use crate::inventory::{Node, Problem, truth};
 use crate::playbook::patterns::{Flags, Pattern};
 use crate::remote::{RemotePath, RunOptions};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::arguments::is_template;
-use crate::modules::contract::row::{Argument, Retry, RoleFile, Row, Shape, joined};
-use crate::modules::files::copy;
-use crate::modules::writing::attributes::{FILE, Wanted, check_written, needed_path};
-use crate::modules::writing::deliver::{Content, Delivery, deliver, failed};
-use crate::modules::writing::local;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::writing::attributes::{FILE, Wanted, check_written, needed_path};
+use crate::writing::deliver::{Content, Delivery, deliver, failed};
+use crate::writing::local;
+use crate::{Call, Failure, Module, Outcome};
 
 const OWN: [Argument; 10] = [
     Argument::new("src", Shape::Path, "the folder with the parts").required(),
@@ -216,7 +215,7 @@ fn unescaped(text: &str) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     #[test]
     fn each_part_begins_on_its_own_line() {

@@ -2,12 +2,11 @@
 
 use serde_json::Value;
 
+use crate::contract::row::{Argument, Retry, Row, Shape, joined};
 use crate::playbook::patterns::{Flags, Pattern};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape, joined};
-use crate::modules::writing::editing::{CREATE, SHARED, TextFile, bare, ended, lines};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::writing::editing::{CREATE, SHARED, TextFile, bare, ended, lines};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `blockinfile`.
 pub const ROW: Row = Row {

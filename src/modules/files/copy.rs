@@ -14,12 +14,12 @@ use crate::playbook::template::json_text;
 use crate::remote::{Attributes, RemotePath, Stat};
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, Retry, RoleFile, Row, Shape, joined};
-use crate::modules::writing::attributes::{FILE, Sort, Wanted, check_written, needed_path};
-use crate::modules::writing::deliver::{Content, Delivered, Delivery, LocalFile, deliver, deliver_over, failed, look};
-use crate::modules::writing::encrypted;
-use crate::modules::writing::local;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{Argument, Retry, RoleFile, Row, Shape, joined};
+use crate::writing::attributes::{FILE, Sort, Wanted, check_written, needed_path};
+use crate::writing::deliver::{Content, Delivered, Delivery, LocalFile, deliver, deliver_over, failed, look};
+use crate::writing::encrypted;
+use crate::writing::local;
+use crate::{Call, Failure, Module, Outcome};
 
 const FORCE: Argument = Argument::new("force", Shape::Bool, "replace a file that has other contents").default("yes");
 pub(crate) const BACKUP: Argument =

@@ -16,10 +16,10 @@ use crate::inventory::{Node, NodeValue, Problem, written_path};
 use crate::remote::RemotePath;
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::writing::attributes::{check_written, needed_path};
-use crate::modules::writing::deliver::{failed, hex};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
+use crate::writing::attributes::{check_written, needed_path};
+use crate::writing::deliver::{failed, hex};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `fetch`.
 pub const ROW: Row = Row {

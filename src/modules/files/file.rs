@@ -13,10 +13,10 @@ use crate::inventory::{Node, Problem};
 use crate::remote::{RemotePath, Stat};
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, Retry, Row, Shape, joined};
-use crate::modules::writing::attributes::{FILE, Sort, Wanted, check_written, describe, needed_path, settle};
-use crate::modules::writing::deliver::failed;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{Argument, Retry, Row, Shape, joined};
+use crate::writing::attributes::{FILE, Sort, Wanted, check_written, describe, needed_path, settle};
+use crate::writing::deliver::failed;
+use crate::{Call, Failure, Module, Outcome};
 
 mod link;
 mod tree;

@@ -2,23 +2,22 @@
 //!
 //! Differs from Ansible: `contains` is a Perl expression that the host's grep searches for, in UTF-8.
 
+mod conditions;
+mod walk;
+
 use std::collections::{HashMap, HashSet};
 
+use conditions::Conditions;
 use serde_json::{Map, Value};
+use walk::Found;
 
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::events::{Fault, Kind};
 use crate::inventory::{Node, Problem};
 use crate::remote::{RemotePath, RunOptions};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::writing::attributes::check_written;
-use crate::modules::{Call, Failure, Module, Outcome};
-use conditions::Conditions;
-use walk::Found;
-
-mod conditions;
-mod walk;
+use crate::writing::attributes::check_written;
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `find`.
 pub const ROW: Row = Row {

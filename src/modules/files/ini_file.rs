@@ -2,18 +2,17 @@
 //!
 //! Differs from Ansible: a link is always followed, so that it stays a link.
 
+mod section;
+
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape, joined};
 use crate::events::Fault;
+use crate::files::copy::{BACKUP, VALIDATE};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape, joined};
-use crate::modules::files::copy::{BACKUP, VALIDATE};
-use crate::modules::writing::attributes::FILE;
-use crate::modules::writing::editing::{TextFile, lines};
-use crate::modules::{Call, Failure, Module, Outcome};
-
-mod section;
+use crate::writing::attributes::FILE;
+use crate::writing::editing::{TextFile, lines};
+use crate::{Call, Failure, Module, Outcome};
 
 use self::section::{Section, Style, entry};
 

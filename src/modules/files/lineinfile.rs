@@ -8,9 +8,9 @@ use crate::events::{Fault, Kind};
 use crate::playbook::patterns::{Flags, Pattern, Replacement};
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, Retry, Row, Shape, joined};
-use crate::modules::writing::editing::{CREATE, SHARED, TextFile, bare, ended, lines};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{Argument, Retry, Row, Shape, joined};
+use crate::writing::editing::{CREATE, SHARED, TextFile, bare, ended, lines};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `lineinfile`.
 pub const ROW: Row = Row {

@@ -2,12 +2,11 @@
 
 use serde_json::Value;
 
+use crate::contract::row::{Argument, Retry, Row, Shape, joined};
 use crate::playbook::patterns::{Flags, Pattern, Replacement};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape, joined};
-use crate::modules::writing::editing::{SHARED, TextFile};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::writing::editing::{SHARED, TextFile};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `replace`.
 pub const ROW: Row = Row {

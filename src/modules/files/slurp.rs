@@ -9,10 +9,10 @@ use serde_json::{Map, Value};
 
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::writing::attributes::{check_written, needed_path};
-use crate::modules::writing::deliver::failed;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
+use crate::writing::attributes::{check_written, needed_path};
+use crate::writing::deliver::failed;
+use crate::{Call, Failure, Module, Outcome};
 
 /// The maximum file size in bytes; base64 and the copies that templates make of it take some five times that.
 const CAP: usize = 16 * 1024 * 1024;

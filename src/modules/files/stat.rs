@@ -8,10 +8,10 @@ use serde_json::{Map, Number, Value};
 use crate::events::Fault;
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::writing::attributes::{check_written, needed_path};
-use crate::modules::writing::deliver::failed;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
+use crate::writing::attributes::{check_written, needed_path};
+use crate::writing::deliver::failed;
+use crate::{Call, Failure, Module, Outcome};
 
 /// Reads everything in one call, and prints it at once, since each piece would travel in a packet of its own; each part ends with NUL. Uses GNU stat, and
 /// `file` and `lsattr` where they exist.

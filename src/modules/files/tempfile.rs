@@ -2,14 +2,13 @@
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::events::Fault;
 use crate::inventory::{Node, Problem};
 use crate::remote::RemotePath;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::writing::attributes::{check_written, describe, remote_path};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::writing::attributes::{check_written, describe, remote_path};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `tempfile`.
 pub const ROW: Row = Row {
@@ -87,7 +86,7 @@ fn preflight(args: &Node, _: &std::path::Path) -> Vec<Problem> {
 #[cfg(test)]
 mod tests {
     use super::ROW;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     #[tokio::test]
     async fn a_name_has_its_prefix_and_suffix() {

@@ -20,12 +20,12 @@ use crate::inventory::{Node, NodeValue, Place, Problem, Source, Vault, looks, tr
 use crate::playbook::{Scope, Templates, Variable};
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, RoleFile, Row, Shape, joined};
-use crate::modules::files::copy::{self, DEST, RETRY, RETURNS, SHARED, destination};
-use crate::modules::writing::attributes::{Wanted, check_written};
-use crate::modules::writing::deliver::{Content, Delivery, deliver_over};
-use crate::modules::writing::{encrypted, local};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{Argument, RoleFile, Row, Shape, joined};
+use crate::files::copy::{self, DEST, RETRY, RETURNS, SHARED, destination};
+use crate::writing::attributes::{Wanted, check_written};
+use crate::writing::deliver::{Content, Delivery, deliver_over};
+use crate::writing::{encrypted, local};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The arguments that set Jinja's delimiters, with its own ones.
 const DELIMITERS: [(&str, &str); 6] = [
@@ -108,7 +108,8 @@ fn preflight(args: &Node, dir: &Path) -> Vec<Problem> {
 }
 
 /// Returns what is wrong with the syntax of the template file that a task names, if it is known before the run.
-pub(crate) fn malformed(row: &Row, args: &Node, dir: &Path, templates: &Templates) -> Option<Problem> {
+#[doc(hidden)]
+pub fn malformed(row: &Row, args: &Node, dir: &Path, templates: &Templates) -> Option<Problem> {
     if row.name != ROW.name {
         return None;
     }
@@ -117,7 +118,8 @@ pub(crate) fn malformed(row: &Row, args: &Node, dir: &Path, templates: &Template
 }
 
 /// Finds a source of `template` or `copy` that no password opens, if the task names it literally.
-pub(crate) fn locked_source(row: &Row, args: &Node, dir: &Path, vault: &Vault) -> Option<Problem> {
+#[doc(hidden)]
+pub fn locked_source(row: &Row, args: &Node, dir: &Path, vault: &Vault) -> Option<Problem> {
     let decrypts = written_flag(args, "decrypt").unwrap_or(true) && !written_flag(args, "remote_src").unwrap_or(false);
     let folder = match row.name {
         name if name == copy::ROW.name && decrypts => "files",

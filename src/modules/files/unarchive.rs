@@ -3,29 +3,27 @@
 //! Differs from Ansible: the type of an archive is read from its first bytes; a check run compares only ZIP archives, as Ansible's does, and no local one
 //! is uploaded for that.
 
-use std::path::PathBuf;
-
-use serde_json::{Map, Value};
-
-use crate::events::Fault;
-use crate::inventory::{Node, NodeValue, Problem};
-use crate::remote::{Attributes, RemotePath, RunOptions};
-use crate::transport::BoxFuture;
-
-use crate::modules::commands::web::{Client, Follow, Order, VALIDATE_CERTS};
-use crate::modules::contract::arguments::boolean;
-use crate::modules::contract::row::{Argument, RoleFile, Row, Shape, joined};
-use crate::modules::files::copy;
-use crate::modules::writing::attributes::{FILE, Mode, Wanted, check_written, describe, needed_path, remote_path};
-use crate::modules::writing::deliver::{Content, LocalFile, failed};
-use crate::modules::writing::local;
-use crate::modules::{Call, Failure, Module, Outcome};
-
 mod archive;
 mod compare;
 mod zip;
 
+use std::path::PathBuf;
+
 use archive::{Archive, Kind};
+use serde_json::{Map, Value};
+
+use crate::commands::web::{Client, Follow, Order, VALIDATE_CERTS};
+use crate::contract::arguments::boolean;
+use crate::contract::row::{Argument, RoleFile, Row, Shape, joined};
+use crate::events::Fault;
+use crate::files::copy;
+use crate::inventory::{Node, NodeValue, Problem};
+use crate::remote::{Attributes, RemotePath, RunOptions};
+use crate::transport::BoxFuture;
+use crate::writing::attributes::{FILE, Mode, Wanted, check_written, describe, needed_path, remote_path};
+use crate::writing::deliver::{Content, LocalFile, failed};
+use crate::writing::local;
+use crate::{Call, Failure, Module, Outcome};
 
 const OWN: [Argument; 13] = [
     Argument::new("src", Shape::Text, "the archive: a local file, or with `remote_src` a path on the host or a URL")

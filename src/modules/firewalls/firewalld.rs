@@ -11,8 +11,8 @@ use serde_json::{Map, Value};
 use crate::events::Fault;
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{Argument, Retry, Row, Shape};
+use crate::{Call, Failure, Module, Outcome};
 use setting::Setting;
 
 mod setting;

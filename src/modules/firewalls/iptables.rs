@@ -5,15 +5,14 @@
 //!
 //! The tests have a program in place of `iptables`, since a host of the tests shares the kernel of this machine.
 
+mod rule;
+
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape, joined};
 use crate::events::Fault;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape, joined};
-use crate::modules::{Call, Failure, Module, Outcome};
-
-mod rule;
+use crate::{Call, Failure, Module, Outcome};
 
 /// The arguments that say what to do.
 const ABOUT: [Argument; 11] = [

@@ -7,11 +7,10 @@
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::Fault;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `seboolean`.
 pub const ROW: Row = Row {
@@ -110,7 +109,7 @@ impl Module for SeBoolean {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     /// Programs that keep the booleans in files: `now-NAME` and `kept-NAME`.
     fn bench() -> Bench {

@@ -9,11 +9,10 @@ use std::net::IpAddr;
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Fault, Kind};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `ufw`.
 pub const ROW: Row = Row {

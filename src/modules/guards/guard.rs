@@ -4,19 +4,25 @@ mod all;
 pub(crate) mod carriers;
 pub(crate) mod jobs;
 mod last_words;
-pub(crate) mod partial;
-pub(crate) mod search;
-pub(crate) mod shutdowns;
-pub(crate) mod unasked;
-pub(crate) mod waits;
-pub(crate) mod whole_host;
+#[doc(hidden)]
+pub mod partial;
+#[doc(hidden)]
+pub mod search;
+#[doc(hidden)]
+pub mod shutdowns;
+#[doc(hidden)]
+pub mod unasked;
+#[doc(hidden)]
+pub mod waits;
+#[doc(hidden)]
+pub mod whole_host;
 
 use crate::events::{Fault, Kind, Verdict};
 use crate::playbook::TaskOrder;
 use crate::remote::GateRule;
 use crate::transport::BoxFuture;
 
-use crate::modules::{Failure, Fleet};
+use crate::{Failure, Fleet};
 
 pub use all::AllGuards;
 pub(crate) use last_words::last_words;
@@ -270,7 +276,7 @@ pub trait AnyTask: Send + Sync {
 pub struct Guards(pub &'static [(&'static str, &'static dyn Guard)]);
 
 /// All guards; add a line here for a new one.
-pub const GUARDS: Guards = Guards(&[("etcd", &crate::modules::etcd::EtcdGuard)]);
+pub const GUARDS: Guards = Guards(&[("etcd", &crate::etcd::EtcdGuard)]);
 
 impl Guards {
     /// Finds a guard by name.

@@ -2,13 +2,12 @@
 
 use serde_json::{Map, json};
 
+use crate::contract::row::{CheckMode, Row};
 use crate::events::Kind;
+use crate::guards::guard::OnHost;
+use crate::guards::guard::search::Found;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{CheckMode, Row};
-use crate::modules::guards::guard::OnHost;
-use crate::modules::guards::guard::search::Found;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `guard_facts`.
 pub const ROW: Row = Row {

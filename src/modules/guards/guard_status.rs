@@ -4,13 +4,12 @@ use futures_util::StreamExt as _;
 use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{CheckMode, Row, RunsOn};
 use crate::events::Kind;
+use crate::guards::guard::search::Found;
+use crate::guards::guard::{Cluster, Member, OnHost, PermissionRequest};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{CheckMode, Row, RunsOn};
-use crate::modules::guards::guard::search::Found;
-use crate::modules::guards::guard::{Cluster, Member, OnHost, PermissionRequest};
-use crate::modules::{Call, Failure, Fleet, Module, Outcome};
+use crate::{Call, Failure, Fleet, Module, Outcome};
 
 /// How many hosts are searched for members at the same time.
 const WIDTH: usize = 50;
@@ -38,7 +37,7 @@ struct GuardStatus;
 impl Module for GuardStatus {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let Some((guard, _)) = call.fleet.guards().and_then(crate::modules::AllGuards::for_any_task) else {
+            let Some((guard, _)) = call.fleet.guards().and_then(crate::AllGuards::for_any_task) else {
                 return Ok(Outcome::default());
             };
             let hosts = call.fleet.hosts();

@@ -2,12 +2,11 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::events::{Fault, Kind};
 use crate::remote::{Held, Lock};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `quorate_lock`.
 pub const ROW: Row = Row {

@@ -2,12 +2,11 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::events::Fault;
 use crate::remote::{Held, KeptState, KeptTransaction, Lock, Stands};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `quorate_receipts`.
 pub const ROW: Row = Row {

@@ -15,9 +15,9 @@ use crate::events::Fault;
 use crate::remote::Ran;
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::packages::installer::{failed, output, perform, summary, text};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{Argument, Retry, Row, Shape};
+use crate::packages::installer::{failed, output, perform, summary, text};
+use crate::{Call, Failure, Module, Outcome};
 use command::Command;
 pub(crate) use lists::refresh;
 use packages::{Goal, Packages, providers};

@@ -11,10 +11,10 @@ use serde_json::{Map, Value};
 use crate::events::Fault;
 use crate::transport::BoxFuture;
 
-use crate::modules::commands::web;
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::writing::attributes::{needed_path, remote_path};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::commands::web;
+use crate::contract::row::{Argument, Retry, Row, Shape};
+use crate::writing::attributes::{needed_path, remote_path};
+use crate::{Call, Failure, Module, Outcome};
 pub(crate) use keyrings::Keyrings;
 use openpgp::Certificate;
 pub(crate) use openpgp::certificates;

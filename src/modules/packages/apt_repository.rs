@@ -8,20 +8,19 @@ mod sources;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use ppa::Archive;
 use serde_json::{Map, Value};
+use sources::File;
 
+use crate::commands::web::VALIDATE_CERTS;
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Diff, Fault};
+use crate::packages::apt;
 use crate::remote::{Attributes, RemotePath};
 use crate::transport::BoxFuture;
-
-use crate::modules::commands::web::VALIDATE_CERTS;
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::packages::apt;
-use crate::modules::writing::attributes::{MODE, Sort, Wanted, check_written};
-use crate::modules::writing::editing::text_of;
-use crate::modules::{Call, Failure, Module, Outcome};
-use ppa::Archive;
-use sources::File;
+use crate::writing::attributes::{MODE, Sort, Wanted, check_written};
+use crate::writing::editing::text_of;
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints the main file, the folder for others, the release's name, and each file with its target and its contents in base64.
 const READ: &str = r#"

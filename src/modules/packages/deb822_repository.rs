@@ -4,15 +4,14 @@
 
 use serde_json::{Map, Value};
 
+use crate::commands::web;
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::Fault;
 use crate::remote::{Attributes, RemotePath};
 use crate::transport::BoxFuture;
-
-use crate::modules::commands::web;
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::writing::attributes::{MODE, Mode, Wanted, check_written};
-use crate::modules::writing::deliver::{Content, Delivery, exchange};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::writing::attributes::{MODE, Mode, Wanted, check_written};
+use crate::writing::deliver::{Content, Delivery, exchange};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `deb822_repository`.
 pub const ROW: Row = Row {

@@ -4,12 +4,11 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Diff, Fault};
 use crate::remote::Ran;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints the answers for the package `$1`. With a question `$2`, the current password follows in a line that starts with `@`.
 const LOOK: &str = r#"
@@ -193,7 +192,7 @@ fn done(call: &Call<'_>, what: &str, ran: &Ran) -> Result<(), Failure> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     #[tokio::test]
     async fn a_password_is_compared_and_not_shown() {

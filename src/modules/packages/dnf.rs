@@ -14,9 +14,9 @@ use crate::events::Fault;
 use crate::remote::Ran;
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::packages::installer::{look, output, perform, summary, text};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::contract::row::{Argument, Retry, Row, Shape};
+use crate::packages::installer::{look, output, perform, summary, text};
+use crate::{Call, Failure, Module, Outcome};
 use installed::{Goal, Need};
 
 /// The table row of `dnf`.
@@ -165,7 +165,7 @@ async fn refreshed(call: &Call<'_>, program: &[String]) -> Result<Outcome, Failu
                 .run(
                     &words,
                     crate::remote::RunOptions {
-                        deadline: Some(crate::modules::commands::command::LONGEST),
+                        deadline: Some(crate::commands::command::LONGEST),
                         ..Default::default()
                     },
                 )

@@ -2,11 +2,10 @@
 
 use serde_json::{Map, Value};
 
+use crate::commands::command::LONGEST;
 use crate::events::{Diff, Fault};
 use crate::remote::{Ran, RunOptions};
-
-use crate::modules::commands::command::LONGEST;
-use crate::modules::{Call, Failure, Stops};
+use crate::{Call, Failure, Stops};
 
 /// Runs a program with the settings of an unattended installation. `$1` is `look` for a program that changes nothing. Otherwise it is the exit code of
 /// `policy-rc.d` during the installation, or empty to leave that program alone.

@@ -4,13 +4,12 @@
 
 use serde_json::Value;
 
+use crate::contract::arguments::complete;
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::Fault;
+use crate::packages::{apt, dnf};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::arguments::complete;
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::packages::{apt, dnf};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `package`.
 pub const ROW: Row = Row {

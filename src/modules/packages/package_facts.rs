@@ -6,12 +6,11 @@ use std::collections::HashMap;
 
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::events::Fault;
 use crate::remote::RunOptions;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// Lists the packages of the first manager in the arguments that is there and has any, or of all if `$1` is `all`. Each list starts with a line with `@`
 /// and the manager's name.

@@ -5,18 +5,17 @@
 
 mod requirement;
 
+use requirement::{Package, joined};
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Fault, Kind};
+use crate::packages::installer::{failed, look, perform, text};
 use crate::playbook::Variable;
 use crate::remote::Ran;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::packages::installer::{failed, look, perform, text};
-use crate::modules::writing::host_paths::expanded;
-use crate::modules::{Call, Failure, Module, Outcome};
-use requirement::{Package, joined};
+use crate::writing::host_paths::expanded;
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints the folder `$1` (or the one for temporary files), the environment `$2` with its full path, whether it exists, Python, and the words that call
 /// pip: a line each. `$3` is pip's program, and `$4` Python's, if given.

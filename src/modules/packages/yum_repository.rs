@@ -7,14 +7,13 @@ use std::collections::BTreeMap;
 use configparser::ini::Ini;
 use serde_json::Value;
 
+use crate::contract::row::{Argument, Retry, Row, Shape, joined};
 use crate::events::{Diff, Fault};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape, joined};
-use crate::modules::writing::attributes::{FILE, Wanted, check_written, needed_path};
-use crate::modules::writing::deliver::{Content, Delivery, exchange, failed};
-use crate::modules::writing::editing::text_of;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::writing::attributes::{FILE, Wanted, check_written, needed_path};
+use crate::writing::deliver::{Content, Delivery, exchange, failed};
+use crate::writing::editing::text_of;
+use crate::{Call, Failure, Module, Outcome};
 
 /// The arguments that do not become options of the repository.
 const ABOUT: [Argument; 5] = [
@@ -237,7 +236,7 @@ fn shown(name: &str, options: Option<&Options>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     #[tokio::test]
     async fn other_repositories_and_comments_stay() {

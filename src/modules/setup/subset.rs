@@ -1,11 +1,12 @@
 //! `gather_subset`: which facts are wanted.
 
+use crate::inventory::nearest;
+
 use super::texts::{Facts, HostTexts};
 use super::{
     disks, distribution, hardware, managers, mounts, network, own_facts, platform, security, system_files,
     virtualization,
 };
-use crate::inventory::nearest;
 
 /// Facts that are gathered together.
 pub(super) struct Group {

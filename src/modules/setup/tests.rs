@@ -2,9 +2,10 @@
 
 use serde_json::json;
 
-use super::*;
-use crate::modules::tests::Bench;
 use crate::playbook::template::is_fact;
+use crate::tests::Bench;
+
+use super::*;
 
 async fn facts(bench: &Bench, args: &str) -> Map<String, Value> {
     let outcome = bench.ok(&ROW, args).await;
@@ -67,7 +68,7 @@ async fn a_subset_and_a_filter_return_fewer_facts() {
 #[tokio::test]
 async fn a_program_with_facts_prints_them_or_fails_alone() {
     let bench = Bench::new();
-    let program = |name: &str, text: &str| crate::remote::tests::install("/dev/stdin", &bench.path(name), text);
+    let program = |name: &str, text: &str| crate::program::install("/dev/stdin", &bench.path(name), text);
     program("own/a b.fact", "#!/bin/sh\nprintf '[site]\\nrack = 7\\n'\n");
     program("own/broken.fact", "#!/bin/sh\nexit 3\n");
     program("own/slow.fact", "#!/bin/sh\nexec sleep 600\n");
@@ -86,7 +87,7 @@ async fn an_old_busybox_limits_the_time_with_other_options() {
         let text = format!("#!/bin/sh\ncase \"$1 $2\" in {knows} esac\nexec /usr/bin/timeout \"$@\"\n");
         bench.program("timeout", &text);
         let program = format!("#!/bin/sh\necho ran >>{}\necho 7\nexit 1\n", bench.path("runs").display());
-        crate::remote::tests::install("/dev/stdin", &bench.path("own/site.fact"), &program);
+        crate::program::install("/dev/stdin", &bench.path("own/site.fact"), &program);
         let facts = facts(&bench, "{gather_subset: [local, mounts], fact_path: $D/own}").await;
         assert!(facts["ansible_local"]["site"].as_str().unwrap().ends_with("exit code 1"), "{knows}");
         assert_eq!(read(bench.path("runs").to_str().unwrap()), "ran", "{knows}");

@@ -1,9 +1,8 @@
 //! Accounts and groups of a host, as its name service (`getent`) shows them; shared by the modules that manage them.
 
+use crate::Failure;
 use crate::events::Fault;
 use crate::remote::{Probe, RunOptions};
-
-use crate::modules::Failure;
 
 /// Prints the account `$1`, its line of the shadow file, whether its home exists (`$2`, or else the one that it has), all groups, and the groups that
 /// are named by the other arguments. Each line starts with what it is about.

@@ -5,12 +5,11 @@
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Diff, Fault};
 use crate::remote::{Change, RunOptions};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints what `update-alternatives` says about the name `$1`, if anything; before that, whether the program `$2` exists.
 const LOOK: &str = r#"

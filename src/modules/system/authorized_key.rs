@@ -5,18 +5,17 @@
 
 mod keys;
 
+use keys::{Key, Keys, options};
 use serde_json::{Map, Value};
 
+use crate::commands::web;
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Diff, Fault};
 use crate::remote::{Attributes, Change, RemotePath};
+use crate::system::accounts::{Account, check_name};
 use crate::transport::BoxFuture;
-
-use crate::modules::commands::web;
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::system::accounts::{Account, check_name};
-use crate::modules::writing::editing::text_of;
-use crate::modules::{Call, Failure, Module, Outcome};
-use keys::{Key, Keys, options};
+use crate::writing::editing::text_of;
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints the account `$1`, the path of its keys (`$2`, or else the usual one), and the file itself.
 const LOOK: &str = r#"
@@ -188,7 +187,7 @@ mod tests {
     use std::io::{Read as _, Write as _};
 
     use super::*;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     #[tokio::test]
     async fn keys_are_fetched_from_a_url() {

@@ -4,16 +4,15 @@
 
 mod lines;
 
+use lines::Lines;
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Diff, Fault, Kind};
 use crate::remote::{Attributes, Change, RemotePath};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::writing::editing::text_of;
-use crate::modules::{Call, Failure, Module, Outcome};
-use lines::Lines;
+use crate::writing::editing::text_of;
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints the file `$2`, or else the crontab of the user `$1`. The exit code is 3 if there is no such file.
 const READ: &str = r#"
@@ -236,7 +235,7 @@ async fn keep(change: &Change, text: &str) -> Result<String, Failure> {
 #[cfg(test)]
 mod tests {
     use super::ROW;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     #[tokio::test]
     async fn a_file_that_is_not_utf_8_stays_as_it_is() {

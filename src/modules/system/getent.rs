@@ -2,12 +2,11 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::events::Fault;
 use crate::remote::RunOptions;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints the entries of the database `$1`, from the service `$2` unless it is empty; `$3` is the key, if given.
 const LOOK: &str = r#"
@@ -127,7 +126,7 @@ fn entries(text: &str, split: Option<&str>) -> Map<String, Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     #[test]
     fn entries_with_one_name_become_a_list() {

@@ -4,13 +4,12 @@
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::Fault;
 use crate::remote::{Ran, RunOptions};
+use crate::system::accounts::{Group as Found, check_name};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::system::accounts::{Group as Found, check_name};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `group`.
 pub const ROW: Row = Row {

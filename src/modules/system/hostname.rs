@@ -4,11 +4,10 @@
 
 use serde_json::{Value, json};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Diff, Fault};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints how the host keeps its name (`$1`, if given), the current name, the one for the next start, and its full name in DNS: a line each.
 const LOOK: &str = r#"

@@ -5,15 +5,14 @@
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::Fault;
 use crate::remote::RemotePath;
 use crate::transport::BoxFuture;
 use crate::transport::ssh::{hashed_name, names_host};
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::writing::editing::{TextFile, ended, lines};
-use crate::modules::writing::host_paths::expanded;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::writing::editing::{TextFile, ended, lines};
+use crate::writing::host_paths::expanded;
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `known_hosts`.
 pub const ROW: Row = Row {
@@ -163,7 +162,7 @@ fn without(text: &str, host: &str, keys: &[Entry<'_>]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::modules::tests::Bench;
+    use crate::tests::Bench;
 
     #[tokio::test]
     async fn keys_are_added_replaced_and_removed() {

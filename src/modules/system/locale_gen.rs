@@ -4,14 +4,13 @@
 
 use serde_json::{Map, Value};
 
+use crate::commands::command::LONGEST;
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::Fault;
 use crate::remote::{Attributes, RemotePath, RunOptions};
 use crate::transport::BoxFuture;
-
-use crate::modules::commands::command::LONGEST;
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::writing::editing::{lines, text_of};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::writing::editing::{lines, text_of};
+use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `locale_gen`.
 pub const ROW: Row = Row {

@@ -7,13 +7,12 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::Fault;
 use crate::remote::{Attributes, RemotePath, RunOptions};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::writing::editing::text_of;
-use crate::modules::{Call, Failure, Module, Outcome, Stops};
+use crate::writing::editing::text_of;
+use crate::{Call, Failure, Module, Outcome, Stops};
 
 /// Prints whether the module `$1` is loaded or built in, and the files that may load it or set its parameters: each name and text ends with a NUL.
 const LOOK: &str = r#"
@@ -116,7 +115,7 @@ async fn load(call: &Call<'_>, name: &str, params: &[String], wanted: bool) -> R
         return Ok(());
     }
     let mut values = result(call);
-    values.extend(crate::modules::packages::installer::output(&ran));
+    values.extend(crate::packages::installer::output(&ran));
     values.insert("rc".to_owned(), Value::from(ran.rc));
     Err(Failure::on(Fault::Failed, call.host, format!("{}: {}", argv.join(" "), ran.words())).with(values))
 }

@@ -6,19 +6,18 @@
 mod fstab;
 mod mounted;
 
-use serde_json::{Map, Value};
-
-use crate::events::{Fault, Kind};
-use crate::remote::{Attributes, Change, Ran, RemotePath, RunOptions};
-use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::files::copy::BACKUP;
-use crate::modules::writing::attributes::needed_path;
-use crate::modules::writing::editing::TextFile;
-use crate::modules::{Call, Failure, Module, Outcome, Stops};
 use fstab::{Entry, field};
 use mounted::Mounted;
+use serde_json::{Map, Value};
+
+use crate::contract::row::{Argument, Retry, Row, Shape};
+use crate::events::{Fault, Kind};
+use crate::files::copy::BACKUP;
+use crate::remote::{Attributes, Change, Ran, RemotePath, RunOptions};
+use crate::transport::BoxFuture;
+use crate::writing::attributes::needed_path;
+use crate::writing::editing::TextFile;
+use crate::{Call, Failure, Module, Outcome, Stops};
 
 /// Prints whether `$1` exists, whether it is the root of a file system, its path without links, and all mounts.
 const LOOK: &str = r#"

@@ -7,12 +7,11 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Row, Shape};
 use crate::events::{Cause, Fault, Kind};
 use crate::remote::{Probe, RunOptions};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, Stops};
+use crate::{Call, Failure, Module, Outcome, Stops};
 
 /// The table row of `reboot`.
 pub const ROW: Row = Row {

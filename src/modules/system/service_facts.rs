@@ -8,12 +8,11 @@ use std::sync::LazyLock;
 use regex::Regex;
 use serde_json::{Map, Value, json};
 
+use crate::contract::row::{CheckMode, Row};
 use crate::events::{Fault, Kind};
 use crate::remote::RunOptions;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{CheckMode, Row};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints what each service manager says, each after a line with `@` and its name.
 const LOOK: &str = r#"

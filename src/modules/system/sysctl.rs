@@ -4,15 +4,14 @@
 
 use serde_json::Value;
 
+use crate::contract::arguments::boolean;
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::Fault;
 use crate::remote::{Attributes, Change, Ran, RemotePath, RunOptions};
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::arguments::boolean;
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::writing::attributes::needed_path;
-use crate::modules::writing::editing::text_of;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::writing::attributes::needed_path;
+use crate::writing::editing::text_of;
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints the exit code of `sysctl` for the parameter `$1` and its value, the real path of the file `$2`, and the file itself, separated by NULs.
 const LOOK: &str = r#"

@@ -13,8 +13,8 @@ use crate::events::{Fault, Kind};
 use crate::remote::{Change, RemotePath, UnitAction, UnitState};
 use crate::transport::BoxFuture;
 
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome, Script, Stops};
+use crate::contract::row::{Argument, Retry, Row, Shape};
+use crate::{Call, Failure, Module, Outcome, Script, Stops};
 
 /// The margin added to the unit's own timeouts, for the response time of systemd on a loaded host.
 const MARGIN: Duration = Duration::from_secs(30);

@@ -2,12 +2,11 @@
 //!
 //! Differs from Ansible: only for Linux. The tests use a program in place of `hwclock`, since a host of the tests shares the clock of this machine.
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Diff, Fault};
 use crate::remote::Ran;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// Prints how the host keeps its time zone, the time zone, and what the hardware clock is in (UTC or local): a line each. A value is `n/a` if it is not
 /// set, or if two places disagree. `$1` is the zone that the task asks for, and `$2` what the hardware clock is to be in; each may be empty.

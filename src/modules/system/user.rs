@@ -10,13 +10,12 @@ use std::time::Duration;
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Fault, Kind};
 use crate::remote::{Change, RunOptions};
+use crate::system::accounts::Accounts;
 use crate::transport::BoxFuture;
-
-use crate::modules::contract::row::{Argument, Retry, Row, Shape};
-use crate::modules::system::accounts::Accounts;
-use crate::modules::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome};
 
 /// How long a tool may take: a home may be large.
 const LONGEST: Duration = Duration::from_secs(3600);

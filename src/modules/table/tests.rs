@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use crate::NeedsTurn;
+
 use super::*;
-use crate::modules::NeedsTurn;
 
 /// The etcd modules that keep all members running. `etcd_remove` takes one out only where the others are a quorum. `etcd_renew` restarts members only
 /// after their certificates have expired, when none could do so alone. `etcd_restore` works where all members are stopped, under its own lock, and
@@ -44,7 +45,7 @@ fn every_etcd_module_needs_a_turn_or_keeps_all_members_up() {
 
 #[test]
 fn modules_with_transactions_or_defragmentation_need_a_turn() {
-    let sources = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src/modules"));
+    let sources = sources(Path::new(env!("CARGO_MANIFEST_DIR")));
     for (what, modules) in TAKES_AWAY {
         let with: Vec<&str> = sources.iter().map(String::as_str).filter(|text| text.contains(what)).collect();
         assert_eq!(with.len(), 1, "{what}: a new place means a new module, which belongs in this list");

@@ -10,9 +10,9 @@ use crate::events::{Diff, Fault};
 use crate::inventory::{Node, NodeValue, Problem};
 use crate::remote::{Attributes, RemotePath, Stat};
 
-use crate::modules::contract::arguments::is_template;
-use crate::modules::contract::row::{Argument, Shape, joined};
-use crate::modules::{Call, Failure};
+use crate::contract::arguments::is_template;
+use crate::contract::row::{Argument, Shape, joined};
+use crate::{Call, Failure};
 
 pub(crate) const MODE: Argument =
     Argument::new("mode", Shape::Any, "permission bits: '0644', a YAML octal 0644, or symbolic u=rw,g=r");

@@ -10,8 +10,8 @@ use zeroize::Zeroizing;
 use crate::events::{Diff, Fault};
 use crate::remote::{Attributes, Change, RemotePath, RunOptions, Stat};
 
-use crate::modules::writing::attributes::{Sort, Wanted, describe, settle};
-use crate::modules::{Call, Failure};
+use crate::writing::attributes::{Sort, Wanted, describe, settle};
+use crate::{Call, Failure};
 
 /// Ansible's limit for the contents of a diff (`MAX_FILE_SIZE_FOR_DIFF`, config/base.yml of ansible-core 2.21, bytes).
 const DIFF_CAP: u64 = 104_448;

@@ -4,15 +4,14 @@
 
 use serde_json::{Map, Value};
 
+use crate::contract::row::{Argument, Shape, joined};
 use crate::events::{Diff, Fault};
+use crate::files::copy::{BACKUP, VALIDATE};
 use crate::playbook::patterns::PatternError;
 use crate::remote::{Attributes, RemotePath, Stat};
-
-use crate::modules::contract::row::{Argument, Shape, joined};
-use crate::modules::files::copy::{BACKUP, VALIDATE};
-use crate::modules::writing::attributes::{FILE, Sort, Wanted, needed_path};
-use crate::modules::writing::deliver::{Content, Delivery, exchange, failed};
-use crate::modules::{Call, Failure, Outcome};
+use crate::writing::attributes::{FILE, Sort, Wanted, needed_path};
+use crate::writing::deliver::{Content, Delivery, exchange, failed};
+use crate::{Call, Failure, Outcome};
 
 /// The maximum size of a file: files that people edit by lines are far smaller, and the whole file is held in memory.
 const LARGEST: usize = 32 << 20;

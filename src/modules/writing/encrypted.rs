@@ -5,12 +5,11 @@ use std::io::Read as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
+use crate::Failure;
 use crate::events::Fault;
 use crate::inventory::{Node, Problem, Vault, VaultError, is_encrypted, looks};
-
-use crate::modules::Failure;
-use crate::modules::writing::deliver::Content;
-use crate::modules::writing::local;
+use crate::writing::deliver::Content;
+use crate::writing::local;
 
 /// The number of bytes that show whether a file is encrypted.
 const MARK: u64 = 15;
@@ -75,10 +74,10 @@ fn told(error: VaultError) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::files::{copy, template};
     use crate::inventory::{DEFAULT_ID, Source, VaultKey, VaultKeys, from_yaml};
-    use crate::modules::files::{copy, template};
-    use crate::modules::locked_source;
-    use crate::modules::tests::Bench;
+    use crate::locked_source;
+    use crate::tests::Bench;
 
     /// Creates a bench with an encrypted file and an encrypted template, and the password or not.
     fn bench(with_password: bool) -> Bench {

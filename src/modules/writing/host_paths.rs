@@ -6,11 +6,10 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex};
 use serde_json::{Map, Value};
 
+use crate::Failure;
+use crate::contract::row::{Argument, Row, RunsOn, Shape};
 use crate::events::Fault;
 use crate::remote::Probe;
-
-use crate::modules::Failure;
-use crate::modules::contract::row::{Argument, Row, RunsOn, Shape};
 
 /// `$NAME`, `${NAME}`, and `~` or `~user` at the start of a word.
 static VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
@@ -68,7 +67,8 @@ const HERE: [&str; 3] = ["ca_path", "client_cert", "client_key"];
 ///
 /// # Errors
 /// When the host does not answer.
-pub(crate) async fn settle(row: &Row, args: &mut Map<String, Value>, probe: &Probe) -> Result<(), Failure> {
+#[doc(hidden)]
+pub async fn settle(row: &Row, args: &mut Map<String, Value>, probe: &Probe) -> Result<(), Failure> {
     if row.place != RunsOn::Host || row.works_on_a_quorum_system() {
         return Ok(());
     }
@@ -136,9 +136,9 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::modules::files::{copy, fetch, file, unarchive};
-    use crate::modules::tests::Bench;
+    use crate::files::{copy, fetch, file, unarchive};
     use crate::remote::RemoteHost;
+    use crate::tests::Bench;
     use crate::transport::LocalSession;
 
     #[tokio::test]

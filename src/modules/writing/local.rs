@@ -2,11 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::Failure;
+use crate::contract::arguments::is_template;
 use crate::events::Fault;
 use crate::inventory::{Node, Problem, looks, written_path};
-
-use crate::modules::Failure;
-use crate::modules::contract::arguments::is_template;
 
 /// The paths where a local name is searched for: the name itself if absolute, else in `folder` (`files`, `templates`) next to the playbook, then next
 /// to the playbook itself, as Ansible does outside of roles.

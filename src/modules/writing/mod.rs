@@ -4,5 +4,6 @@ pub(crate) mod attributes;
 pub(crate) mod deliver;
 pub(crate) mod editing;
 pub(crate) mod encrypted;
-pub(crate) mod host_paths;
+#[doc(hidden)]
+pub mod host_paths;
 pub(crate) mod local;

@@ -10,7 +10,7 @@ use crate::transport::BoxFuture;
 use super::Asker;
 
 /// In plays with more hosts than this, only hosts that a task works on are searched for members. The guard finds the others in the members' own list.
-pub(crate) const MOST_HOSTS: usize = 64;
+pub(super) const MOST_HOSTS: usize = 64;
 
 impl Asker<'_> {
     /// Searches a host again if a task may have started a member there. Members that were found before stay, since they may only be down.
@@ -35,7 +35,7 @@ impl Asker<'_> {
     }
 
     /// Searches the other hosts of the play, so that each member is queried through its own host.
-    pub(crate) async fn look_for_members(&self) {
+    pub(super) async fn look_for_members(&self) {
         let hosts = &self.fleet.play.lists.all;
         if hosts.len() > MOST_HOSTS {
             return;

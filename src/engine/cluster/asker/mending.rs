@@ -74,7 +74,7 @@ impl Asker<'_> {
     }
 
     /// Waits for what the run is doing to broken members, after the guard has said no. Returns whether the answer may be different now.
-    pub(crate) async fn wait_for_mending(&self) -> bool {
+    pub(super) async fn wait_for_mending(&self) -> bool {
         let members = &self.engine().members;
         let started = Instant::now();
         let may_change = members.known().iter().any(|on| self.is_at_work(&on.host)) || !self.joined().is_empty();

@@ -68,7 +68,7 @@ impl<'a> Asker<'a> {
     }
 
     /// Returns the state of the clusters of these members, without any output.
-    pub(crate) async fn conditions(&self, members: &[OnHost]) -> Vec<Condition> {
+    pub(super) async fn conditions(&self, members: &[OnHost]) -> Vec<Condition> {
         self.ask_guard(members, |guard, request| guard.conditions(PermissionRequest { say: &|_| Ok(()), ..request }))
             .await
     }

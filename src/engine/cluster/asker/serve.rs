@@ -95,7 +95,7 @@ impl Asker<'_> {
     }
 
     /// Waits until the stops that have permission have started. A lost connection is left to the wait for the member.
-    pub(crate) async fn wait_until_passed(&self, on: &OnHost) {
+    async fn wait_until_passed(&self, on: &OnHost) {
         let engine = self.engine();
         let host = &on.host;
         let started = Instant::now();

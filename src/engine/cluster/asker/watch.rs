@@ -75,7 +75,7 @@ impl Asker<'_> {
     }
 
     /// Gives all stops that waited at the last look their turns.
-    pub(crate) async fn serve_others(&self) -> Result<(), Halt> {
+    pub(super) async fn serve_others(&self) -> Result<(), Halt> {
         join_all(self.with_stops().into_iter().map(|host| self.serve_other(host))).await;
         self.engine().members.goes_on()
     }

@@ -15,7 +15,7 @@ use super::Batch;
 
 impl<'b> Batch<'b> {
     /// Renders the names of the handlers from this one on, with the play's variables. A name that cannot be rendered stays as written.
-    pub(crate) fn name_handlers(&mut self, first: usize) {
+    pub(super) fn name_handlers(&mut self, first: usize) {
         let play_hosts = self.hosts();
         self.handler_names.truncate(first);
         for handler in self.handlers.iter().skip(first) {
@@ -41,7 +41,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Notifies the handlers of a task that finds nothing to change, if it changed the host in the resumed run and they may not have run since.
-    pub(crate) fn notify_for_before(
+    pub(super) fn notify_for_before(
         &mut self,
         host: &str,
         task: &str,
@@ -68,7 +68,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Notifies the handlers that the resumed run has left out on these hosts, in the first play that has them.
-    pub(crate) fn notify_again(&mut self) {
+    pub(super) fn notify_again(&mut self) {
         for (name, hosts) in &self.engine.run.options.left_handlers {
             let found = self.handlers_called(name);
             for host in hosts.iter().filter(|host| !found.is_empty() && self.slots.contains(host)) {
@@ -81,7 +81,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Records on which hosts a handler has succeeded.
-    pub(crate) fn note_handler_ran(
+    pub(super) fn note_handler_ran(
         &mut self,
         handler: usize,
         results: &[(String, TaskResult)],
@@ -109,7 +109,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Reports handlers that were notified but did not run, because their hosts failed or the run ends here.
-    pub(crate) fn report_left_out(&self, run_ends: bool) -> Result<(), Break> {
+    pub(super) fn report_left_out(&self, run_ends: bool) -> Result<(), Break> {
         let mut left: BTreeMap<usize, Vec<String>> = BTreeMap::new();
         for (handler, host) in self.owed.iter().filter(|(_, host)| run_ends || self.engine.hosts.of(host).is_lost()) {
             left.entry(*handler).or_default().push(host.clone());
@@ -122,7 +122,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Whether failed hosts still run their handlers.
-    pub(crate) fn forces_handlers(&self) -> bool {
+    pub(super) fn forces_handlers(&self) -> bool {
         let value = self.play.force_handlers.as_ref().and_then(|node| self.hosts().keyword(node).ok());
         value.as_ref().and_then(boolean).unwrap_or(false) || self.engine.run.options.force_handlers
     }

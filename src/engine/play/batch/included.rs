@@ -8,7 +8,7 @@ use crate::engine::live::library::Inclusion;
 use crate::engine::play::course::{Course, Group};
 use crate::engine::play::ends::Ends;
 use crate::engine::run::nodes;
-use crate::playbook::{self, Block, Directives, Handler, Item, Scope as _};
+use crate::playbook::{self, Block, Directives, Handler, Item};
 
 use super::Batch;
 
@@ -66,7 +66,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Notes that these hosts run the dependencies around a task, and returns those that have not run them for another role.
-    pub(crate) fn claim_dependencies(&mut self, chain: &[&Directives], hosts: &[String]) -> Vec<String> {
+    pub(super) fn claim_dependencies(&mut self, chain: &[&Directives], hosts: &[String]) -> Vec<String> {
         let mut hosts = hosts.to_vec();
         let roles = chain.iter().filter_map(|directives| directives.role.as_ref());
         for role in roles.filter(|role| role.is_dependency && !role.repeats) {

@@ -46,7 +46,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Returns the hosts for which the task's conditions hold.
-    pub(crate) fn wanted(&self, chain: &[&'b Directives], hosts: &[String]) -> Result<Vec<String>, Break> {
+    fn wanted(&self, chain: &[&'b Directives], hosts: &[String]) -> Result<Vec<String>, Break> {
         let conditions: Vec<Expression> = chain.iter().flat_map(|d| d.when.iter().cloned()).collect();
         let play_hosts = self.hosts();
         let mut wanted = Vec::new();

@@ -135,7 +135,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Runs the whole play: each section, then its handlers.
-    pub(crate) async fn perform(&mut self) -> Result<(), Break> {
+    pub(super) async fn perform(&mut self) -> Result<(), Break> {
         let mut course = Course::new(Steps::of(self.play), &self.slots, self.forces_handlers());
         let mut work = Work::default();
         let end = self.go_on(&mut course, &mut work).await;
@@ -218,14 +218,14 @@ impl<'b> Batch<'b> {
     }
 
     /// Marks a host as failed with `fault`, so that it takes no part in later plays.
-    pub(crate) fn mark_failed(&self, host: &str, fault: Fault, blame: Blame) {
+    fn mark_failed(&self, host: &str, fault: Fault, blame: Blame) {
         self.engine.hosts.update(host, |state| state.after_failure(fault, blame));
         let next = self.failures.get(host).and_then(|failure| failure.next.clone());
         self.engine.progress(|progress| progress.advice.extend(next));
     }
 
     /// Returns the variables that describe a host's last failure, for use in its `rescue`.
-    pub(crate) fn failure_vars(&self, host: &str) -> serde_json::Map<String, Value> {
+    fn failure_vars(&self, host: &str) -> serde_json::Map<String, Value> {
         let mut local = serde_json::Map::new();
         if let Some(LastFailure { task, result, .. }) = self.failures.get(host) {
             local.insert("ansible_failed_task".to_owned(), task.clone());

@@ -167,7 +167,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Moves the hosts of a task on, by how it ended on them.
-    pub(crate) fn move_on(&mut self, course: &mut Course<'b>, group: &Group<'b>, ends: &Ends) {
+    pub(super) fn move_on(&mut self, course: &mut Course<'b>, group: &Group<'b>, ends: &Ends) {
         let list = course.steps.list_at(group.at);
         let fatal = ends.fatal.then(|| ends.fault.unwrap_or(Fault::Failed));
         for host in &group.hosts {

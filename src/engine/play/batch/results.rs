@@ -1,6 +1,5 @@
 //! Takes in the results of a task: which hosts fail, which handlers are notified, and whether the run goes on.
 
-use futures_util::StreamExt as _;
 use serde_json::{Value, json};
 
 use crate::engine::live::hosts::{Blame, HostState};
@@ -44,7 +43,7 @@ impl AllEnds {
 
 impl<'b> Batch<'b> {
     /// Processes the results of a task on its hosts.
-    pub(crate) fn take_in(&mut self, ended: Ended<'b>) -> Result<(Group<'b>, About, Ends), Break> {
+    pub(super) fn take_in(&mut self, ended: Ended<'b>) -> Result<(Group<'b>, About, Ends), Break> {
         let Ended { group, about, ends } = ended;
         let AllEnds { results, left, mut halt } = AllEnds::of(ends);
         // The results come first: their failures count, whatever stops the run.

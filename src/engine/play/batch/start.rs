@@ -139,7 +139,7 @@ impl<'b> Batch<'b> {
     }
 
     /// Returns whether the task is to run, after asking the operator if that is wanted. A free strategy asks nothing, as in Ansible.
-    pub(crate) async fn confirm_step(&self, name: &str) -> Result<bool, Halt> {
+    async fn confirm_step(&self, name: &str) -> Result<bool, Halt> {
         let engine = self.engine;
         if !engine.run.options.step || self.is_free || engine.progress(|progress| progress.unasked) {
             return Ok(true);
@@ -162,13 +162,13 @@ impl<'b> Batch<'b> {
     }
 
     /// Whether a host passes over a step that would gather facts that are known already.
-    pub(crate) fn knows_facts(&self, step: Option<&Step<'_>>, host: &str) -> bool {
+    pub(super) fn knows_facts(&self, step: Option<&Step<'_>>, host: &str) -> bool {
         let gathers = matches!(step, Some(Step::Task { task, .. }) if self.is_gathering(task));
         gathers && self.engine.run.options.gathering == Gathering::Smart && self.engine.store.has_gathered(host)
     }
 
     /// Whether a task gathers the facts for the play with the task that `--start-at-task` names. It runs before that task is reached.
-    pub(crate) fn gathers_ahead(&self, task: &Task) -> bool {
+    fn gathers_ahead(&self, task: &Task) -> bool {
         let Some(name) = self.engine.run.options.start_at.as_deref().filter(|_| self.is_gathering(task)) else {
             return false;
         };

@@ -103,7 +103,7 @@ impl PreparedTask<'_> {
     }
 
     /// Returns the variables plus the result under its registered name, for `until`, `changed_when` and `failed_when`.
-    pub(crate) fn with_result<'s>(&self, scope: &HostScope<'s>, end: &TaskResult) -> HostScope<'s> {
+    pub(super) fn with_result<'s>(&self, scope: &HostScope<'s>, end: &TaskResult) -> HostScope<'s> {
         let mut scope = scope.clone();
         if let Some(name) = &self.task.register {
             scope.local.insert(name.clone(), Value::Object(end.result.clone()));

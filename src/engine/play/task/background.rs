@@ -37,7 +37,7 @@ pub(crate) enum Pace {
 
 impl PreparedTask<'_> {
     /// Returns how long the task may take because of `async`. A check run does nothing that takes long.
-    pub(crate) fn async_limit(&self, scope: &HostScope<'_>) -> Result<Option<Duration>, Failure> {
+    pub(super) fn async_limit(&self, scope: &HostScope<'_>) -> Result<Option<Duration>, Failure> {
         let limit = self.in_seconds(scope, "async", self.task.r#async.as_ref())?;
         Ok(limit.filter(|limit| !limit.is_zero() && self.engine.permit.is_some()))
     }
@@ -56,7 +56,7 @@ impl PreparedTask<'_> {
     }
 
     /// Returns how long the playbook waits for the task on this host.
-    pub(crate) async fn pace(&self, scope: &HostScope<'_>) -> Result<Pace, Failure> {
+    pub(super) async fn pace(&self, scope: &HostScope<'_>) -> Result<Pace, Failure> {
         if self.async_limit(scope)?.is_none() {
             return Ok(Pace::Waits);
         }
@@ -76,7 +76,7 @@ impl PreparedTask<'_> {
     }
 
     /// Returns the result of a task that was put into the background.
-    pub(crate) fn put_off(&self, scope: &HostScope<'_>) -> Outcome {
+    pub(super) fn put_off(&self, scope: &HostScope<'_>) -> Outcome {
         let id = new_id();
         self.engine.kept.of::<Jobs>().begin(&id);
         let job = Job { id: id.clone(), host: scope.host.to_owned(), local: scope.local.clone() };
@@ -87,13 +87,13 @@ impl PreparedTask<'_> {
     }
 
     /// Whether the task has `poll: 0`.
-    pub(crate) fn is_detached(&self, scope: &HostScope<'_>) -> bool {
+    pub(super) fn is_detached(&self, scope: &HostScope<'_>) -> bool {
         let poll = self.in_seconds(scope, "poll", self.task.poll.as_ref());
         self.task.r#async.is_some() && matches!(poll, Ok(Some(Duration::ZERO)))
     }
 
     /// Keeps the result of a task with `poll: 0` for which the playbook has waited all the same, so that `async_status` finds it.
-    pub(crate) fn as_job(&self, scope: &HostScope<'_>, end: &mut TaskResult) {
+    pub(super) fn as_job(&self, scope: &HostScope<'_>, end: &mut TaskResult) {
         if !self.is_detached(scope) || end.failed() || end.result.contains_key(ID) {
             return;
         }

@@ -50,7 +50,7 @@ struct Access {
 
 impl PreparedTask<'_> {
     /// Returns the module's answer, and the name of the other host that gave it, if any.
-    pub(crate) async fn call(&self, scope: &HostScope<'_>) -> (Result<Outcome, Failure>, Option<String>) {
+    pub(super) async fn call(&self, scope: &HostScope<'_>) -> (Result<Outcome, Failure>, Option<String>) {
         let delegate = match self.delegate(scope) {
             Ok(delegate) => delegate,
             Err(failure) => return (Err(failure), None),
@@ -268,7 +268,7 @@ impl PreparedTask<'_> {
     }
 
     /// Returns the other host on which the task works, if `delegate_to` names one.
-    pub(crate) fn delegate(&self, scope: &HostScope<'_>) -> Result<Option<String>, Failure> {
+    pub(super) fn delegate(&self, scope: &HostScope<'_>) -> Result<Option<String>, Failure> {
         match self.keyword(scope, |d| d.delegate_to.as_ref())? {
             None | Some(Value::Null) => Ok(None),
             Some(Value::String(host)) => Ok(Some(host).filter(|host| !host.is_empty())),

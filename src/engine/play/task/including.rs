@@ -22,7 +22,7 @@ use super::{PreparedTask, read_vars};
 
 impl PreparedTask<'_> {
     /// Reads what the task includes, and adds it to the result. A file that cannot be read fails the task.
-    pub(crate) fn including(&self, scope: &HostScope<'_>, end: TaskResult) -> TaskResult {
+    pub(super) fn including(&self, scope: &HostScope<'_>, end: TaskResult) -> TaskResult {
         if end.status != Status::Ok || self.task.include.is_none() {
             return self.adding(scope.host, end);
         }
@@ -49,7 +49,7 @@ impl PreparedTask<'_> {
     }
 
     /// The role that the task belongs to.
-    pub(crate) fn own_role(&self) -> Option<&Arc<Role>> {
+    pub(super) fn own_role(&self) -> Option<&Arc<Role>> {
         self.chain.iter().rev().find_map(|directives| directives.role.as_ref())
     }
 
@@ -146,7 +146,7 @@ impl PreparedTask<'_> {
     }
 
     /// Notes in the result whether `add_host` or `group_by` changes anything.
-    pub(crate) fn adding(&self, host: &str, mut end: TaskResult) -> TaskResult {
+    fn adding(&self, host: &str, mut end: TaskResult) -> TaskResult {
         let added = growths(host, &end.result, &self.task.place);
         if !added.is_empty() && added.iter().all(|growth| self.engine.run.inventory().has(growth)) {
             end.result.insert("changed".to_owned(), Value::from(false));

@@ -13,7 +13,7 @@ use super::PreparedTask;
 
 impl PreparedTask<'_> {
     /// Runs the task for each item.
-    pub(crate) async fn each(&self, scope: &HostScope<'_>, items: &Node, secret: bool) -> Result<TaskResult, Halt> {
+    pub(super) async fn each(&self, scope: &HostScope<'_>, items: &Node, secret: bool) -> Result<TaskResult, Halt> {
         let items = match self.items(scope, items) {
             Ok(items) => items,
             Err(end) => return Ok(*end),

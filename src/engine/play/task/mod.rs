@@ -81,7 +81,7 @@ impl<'t> PreparedTask<'t> {
     }
 
     /// Runs the task on one host, unless the run is to stop or can no longer write its journal.
-    pub(crate) async fn on_host(&self, host: &'t str, local: Map<String, Value>) -> HostEnd {
+    pub(super) async fn on_host(&self, host: &'t str, local: Map<String, Value>) -> HostEnd {
         // When the run is asked to stop, running tasks finish and no more start.
         if self.engine.goes_on_with(host).is_err() {
             return Ok(None);
@@ -136,7 +136,7 @@ impl<'t> PreparedTask<'t> {
     }
 
     /// Returns the value of a boolean keyword; `false` if it is not set.
-    pub(crate) fn flag(&self, scope: &HostScope<'_>, name: &str, pick: Pick) -> Result<bool, Failure> {
+    pub(super) fn flag(&self, scope: &HostScope<'_>, name: &str, pick: Pick) -> Result<bool, Failure> {
         match self.keyword(scope, pick)? {
             None | Some(Value::Null) => Ok(false),
             Some(value) => boolean(&value)
@@ -145,7 +145,7 @@ impl<'t> PreparedTask<'t> {
     }
 
     /// Reads a number of seconds, which may have a fraction.
-    pub(crate) fn seconds(value: &Value) -> Option<Duration> {
+    fn seconds(value: &Value) -> Option<Duration> {
         let seconds = value.as_f64().or_else(|| value.as_str()?.trim().parse().ok())?;
         Duration::try_from_secs_f64(seconds.max(0.0)).ok()
     }
@@ -169,7 +169,7 @@ impl<'t> PreparedTask<'t> {
     }
 
     /// Calls `act` for the host, or for every host that shares a task with `run_once`.
-    pub(crate) fn share(&self, host: &str, mut act: impl FnMut(&str)) {
+    fn share(&self, host: &str, mut act: impl FnMut(&str)) {
         match self.sharers {
             Some(hosts) => hosts.iter().for_each(|host| act(host)),
             None => act(host),
@@ -177,7 +177,7 @@ impl<'t> PreparedTask<'t> {
     }
 
     /// Whether a failure is ignored. A member that may be down is never ignored, and neither is an unreachable host in a rolling play.
-    pub(crate) fn ignores(&self, scope: &HostScope<'_>, end: &TaskResult) -> bool {
+    fn ignores(&self, scope: &HostScope<'_>, end: &TaskResult) -> bool {
         if end.fault.is_some_and(halts) {
             return false;
         }
@@ -218,7 +218,7 @@ impl<'t> PreparedTask<'t> {
     }
 
     /// Checks the task before it does anything. The answer is the same for all hosts and items.
-    pub(crate) fn can_succeed(&self) -> Result<(), Failure> {
+    fn can_succeed(&self) -> Result<(), Failure> {
         match self.flaw.get_or_init(|| tasks::flaw(self.engine.run, self.task, self.chain)) {
             Some(problem) => Err(Failure::new(Fault::Failed, with_help(problem))),
             None => Ok(()),

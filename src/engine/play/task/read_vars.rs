@@ -48,12 +48,12 @@ fn text<'a>(arguments: &'a Map<String, Value>, key: &str) -> Option<&'a str> {
 }
 
 /// Whether mappings are merged with those that are there.
-pub(crate) fn merges(arguments: &Map<String, Value>) -> bool {
+pub(super) fn merges(arguments: &Map<String, Value>) -> bool {
     arguments.get("hash_behaviour").and_then(Value::as_str) == Some("merge")
 }
 
 /// Adds a variable; with `merges`, a mapping is merged with the one of that name.
-pub(crate) fn add(entries: &mut Vec<Entry>, entry: Entry, merges: bool) {
+pub(super) fn add(entries: &mut Vec<Entry>, entry: Entry, merges: bool) {
     let Some(known) = entries.iter_mut().find(|known| known.key == entry.key) else {
         entries.push(entry);
         return;

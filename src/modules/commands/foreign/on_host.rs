@@ -8,12 +8,12 @@ use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
 use crate::ansible::{Ansible, Ended, Host, Input, NotDone, Variables};
+use crate::commands::command::LONGEST;
 use crate::events::Fault;
-use crate::modules::commands::command::LONGEST;
-use crate::modules::{Call, Failure, Fleet, refused};
 use crate::playbook::{Scope, unrendered};
 use crate::remote::{Attributes, Change, Probe, Python, PythonModule, Ran, RemotePath, RunOptions};
 use crate::transport::Target;
+use crate::{Call, Failure, Fleet, refused};
 
 /// Looks for a Python of the host that Ansible's modules can run with; `$@` names those to try. Prints its path.
 const FIND: &str = r#"
@@ -201,7 +201,8 @@ impl Host for OnHost<'_> {
 ///
 /// # Errors
 /// When it has none that the module can run with.
-pub(crate) async fn python(fleet: &dyn Fleet, host: &str, probe: &Probe, module: &str) -> Result<String, Failure> {
+#[doc(hidden)]
+pub async fn python(fleet: &dyn Fleet, host: &str, probe: &Probe, module: &str) -> Result<String, Failure> {
     let pythons = fleet.kept().of::<Pythons>();
     let named = fleet.var(host, "ansible_python_interpreter");
     let named = named.as_ref().and_then(serde_json::Value::as_str).filter(|name| !name.starts_with("auto"));

@@ -9,9 +9,9 @@ use sha2::digest::Digest;
 use sha2::{Sha224, Sha256, Sha384, Sha512};
 
 use crate::events::Fault;
-use crate::modules::writing::deliver::{failed, hex};
-use crate::modules::{Call, Failure};
 use crate::remote::RemotePath;
+use crate::writing::deliver::{failed, hex};
+use crate::{Call, Failure};
 
 /// Prints the digest of a regular file.
 const SUM: &str = r#"[ -f "$2" ] || { echo "not a regular file" >&2; exit 1; }; exec "$1" < "$2""#;

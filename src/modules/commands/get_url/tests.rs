@@ -1,8 +1,9 @@
 use serde_json::json;
 
+use crate::commands::web::tests::{reply, serve};
+use crate::tests::Bench;
+
 use super::*;
-use crate::modules::commands::web::tests::{reply, serve};
-use crate::modules::tests::Bench;
 
 #[tokio::test]
 async fn a_file_is_downloaded_once() {

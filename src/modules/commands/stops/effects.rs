@@ -105,32 +105,33 @@ const BEHIND: usize = 16;
 
 /// What a text may do.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Effects {
+#[doc(hidden)]
+pub struct Effects {
     /// Shuts the host down now.
-    pub(crate) shuts_down: bool,
+    pub shuts_down: bool,
     /// Schedules a shutdown.
-    pub(crate) schedules: bool,
+    pub schedules: bool,
     /// The host does not come back by itself after its shutdown.
-    pub(crate) powers_off: bool,
+    pub powers_off: bool,
     /// Ends members past any gate: a forced reboot, or a cluster's own tool.
-    pub(crate) forces: bool,
+    pub forces: bool,
     /// Ends some process past any gate.
-    pub(crate) kills: bool,
+    pub kills: bool,
     /// The names that it gives to `pkill` and `killall`, and whether it ends processes that it finds in other ways.
     victims: Vec<String>,
     has_other_victims: bool,
     /// The processes that it ends by their numbers.
-    pub(crate) killed: Vec<u32>,
+    pub killed: Vec<u32>,
     /// Units that are stopped or restarted.
-    pub(crate) stopped: Vec<String>,
+    pub stopped: Vec<String>,
     /// Units that are started or restarted.
-    pub(crate) started: Vec<String>,
+    pub started: Vec<String>,
     /// Units that are reloaded.
     reloaded: Vec<String>,
     /// Files that are written, moved or removed.
-    pub(crate) written: Vec<String>,
+    pub written: Vec<String>,
     /// All programs, as the text names them.
-    pub(crate) programs: BTreeSet<String>,
+    pub programs: BTreeSet<String>,
     /// Folders that the text enters, and paths that it keeps in variables.
     folders: BTreeSet<String>,
     /// All that was read.
@@ -143,25 +144,25 @@ pub(super) fn file_name(path: &str) -> &str {
 }
 
 impl Effects {
-    pub(crate) fn of(text: &str) -> Self {
+    pub fn of(text: &str) -> Self {
         let mut effects = Self::default();
         effects.add(text);
         effects
     }
 
     /// Adds the text of a script that is run too.
-    pub(crate) fn add(&mut self, text: &str) {
+    pub fn add(&mut self, text: &str) {
         self.text.extend([text, "\n"]);
         self.read(text, DEPTH);
     }
 
     /// Whether the text has this word anywhere.
-    pub(crate) fn mentions(&self, word: &str) -> bool {
+    pub fn mentions(&self, word: &str) -> bool {
         self.text.contains(word)
     }
 
     /// Returns the paths at which the programs may be. A path that is relative, or has a variable, may mean any folder that the text names.
-    pub(crate) fn paths(&self) -> BTreeSet<String> {
+    pub fn paths(&self) -> BTreeSet<String> {
         let beside = self.programs.iter().filter_map(|program| Some(program.rsplit_once('/')?.0));
         let folders = self.folders.iter().map(String::as_str).chain(beside.filter(|folder| folder.starts_with('/')));
         let mut paths = self.programs.clone();
@@ -181,12 +182,12 @@ impl Effects {
     }
 
     /// Whether the text may reload this unit.
-    pub(crate) fn reloads(&self, unit: &str) -> bool {
+    pub fn reloads(&self, unit: &str) -> bool {
         self.reloaded.iter().any(|name| wildmatch::WildMatch::new(name).matches(unit))
     }
 
     /// Returns the words that may name other hosts on which the text runs commands.
-    pub(crate) fn other_hosts(&self) -> BTreeSet<&str> {
+    pub fn other_hosts(&self) -> BTreeSet<&str> {
         let logs_in =
             ["ssh", "sshpass", "pdsh", "pssh", "parallel-ssh", "clush"].iter().any(|program| self.runs(program));
         let text = if logs_in { self.text.as_str() } else { "" };
@@ -194,25 +195,25 @@ impl Effects {
     }
 
     /// Whether the text runs a program with this file name.
-    pub(crate) fn runs(&self, program: &str) -> bool {
+    pub fn runs(&self, program: &str) -> bool {
         self.programs.iter().any(|one| wildmatch::WildMatch::new(file_name(program)).matches(file_name(one)))
     }
 
     /// Whether the text has anything that may stop a member.
-    pub(crate) fn may_stop(&self) -> bool {
+    pub fn may_stop(&self) -> bool {
         let names = [&self.stopped, &self.started, &self.written];
         self.shuts_down || self.schedules || self.forces || self.kills || names.iter().any(|names| !names.is_empty())
     }
 
     /// Whether there is a text, and all its programs are known to stop nothing.
-    pub(crate) fn is_quiet(&self) -> bool {
+    pub fn is_quiet(&self) -> bool {
         !self.text.trim().is_empty()
             && !self.may_stop()
             && self.programs.iter().all(|program| QUIET.contains(&program.as_str()))
     }
 
     /// Whether the text ends a member with one of these names past its gate.
-    pub(crate) fn ends(&self, names: &[&str]) -> bool {
+    pub fn ends(&self, names: &[&str]) -> bool {
         let is_named = |name: &&str| {
             self.victims.iter().any(|victim| victim.contains(name)) || (self.has_other_victims && self.mentions(name))
         };

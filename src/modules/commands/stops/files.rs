@@ -6,7 +6,8 @@ use wildmatch::WildMatch;
 use super::effects::file_name;
 
 /// Returns the file or folder that a module with these arguments may write or remove.
-pub(crate) fn written_by(module: &str, args: &Map<String, Value>) -> Option<String> {
+#[doc(hidden)]
+pub fn written_by(module: &str, args: &Map<String, Value>) -> Option<String> {
     let text = |name: &str| args.get(name).and_then(Value::as_str);
     let path = text("dest").or(text("path")).filter(|_| text("state") != Some("directory"))?;
     let path = path.trim_end_matches('/');
@@ -18,7 +19,8 @@ pub(crate) fn written_by(module: &str, args: &Map<String, Value>) -> Option<Stri
 }
 
 /// Whether a change of this path, which may be a folder, changes one of these files. In both, `*` matches any text.
-pub(crate) fn touches(path: &str, files: &[impl AsRef<str>]) -> bool {
+#[doc(hidden)]
+pub fn touches(path: &str, files: &[impl AsRef<str>]) -> bool {
     fn parts(path: &str) -> impl Iterator<Item = &str> {
         path.split('/').filter(|part| !matches!(*part, "" | "."))
     }

@@ -33,7 +33,8 @@ const READS: [&str; 6] = ["status", "is-", "show", "list-", "cat", "daemon-reloa
 
 /// What a command that sudo allows may stop.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Allows {
+#[doc(hidden)]
+pub enum Allows {
     Nothing,
     /// The units that its text names.
     Units(Box<Effects>),
@@ -44,7 +45,7 @@ pub(crate) enum Allows {
 
 impl Allows {
     /// Judges a command of a rule. Without arguments it allows all, and `*` matches several words (sudoers(5), "Wildcards in command arguments").
-    pub(crate) fn of(rule: &str) -> Self {
+    pub fn of(rule: &str) -> Self {
         let words: Vec<&str> = rule.split_whitespace().collect();
         let Some((program, rest)) = words.split_first() else { return Self::Nothing };
         let name = file_name(program);

@@ -4,8 +4,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value};
 
+use crate::{Call, Failure};
+
 use super::request::{file, wrong};
-use crate::modules::{Call, Failure};
 
 /// The bytes that one line of Base64 encodes, as in MIME.
 const LINE: usize = 57;

@@ -2,13 +2,14 @@
 
 use serde_json::Value;
 
-use super::multipart;
+use crate::commands::web::Order;
 use crate::events::Fault;
-use crate::modules::commands::web::Order;
-use crate::modules::writing::local;
-use crate::modules::{Call, Failure};
 use crate::playbook::template::json_text;
 use crate::remote::RemotePath;
+use crate::writing::local;
+use crate::{Call, Failure};
+
+use super::multipart;
 
 /// The maximum size in bytes of a file that is sent: it is held in memory.
 const LARGEST: usize = 256 * 1024 * 1024;

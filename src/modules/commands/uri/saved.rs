@@ -6,12 +6,13 @@ use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value};
 use tempfile::NamedTempFile;
 
-use super::request::wrong;
-use crate::modules::commands::web::{Answer, CAP, Client, Order};
-use crate::modules::writing::attributes::{Wanted, describe, remote_path};
-use crate::modules::writing::deliver::{Content, Delivery, LocalFile, deliver, failed};
-use crate::modules::{Call, Failure};
+use crate::commands::web::{Answer, CAP, Client, Order};
 use crate::remote::{RemotePath, Stat};
+use crate::writing::attributes::{Wanted, describe, remote_path};
+use crate::writing::deliver::{Content, Delivery, LocalFile, deliver, failed};
+use crate::{Call, Failure};
+
+use super::request::wrong;
 
 /// Where the response goes.
 pub(super) struct Saved {

@@ -3,8 +3,9 @@ use std::sync::{Arc, Mutex};
 use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
+use crate::tests::Bench;
+
 use super::*;
-use crate::modules::tests::Bench;
 
 /// Starts a server that answers each request with what `answer` returns for its text; returns the port and the list of
 /// requests.

@@ -1,8 +1,9 @@
 use serde_json::json;
 use tokio::io::AsyncWriteExt as _;
 
+use crate::tests::Bench;
+
 use super::*;
-use crate::modules::tests::Bench;
 
 /// Opens a port that sends a greeting.
 async fn listen() -> u16 {

@@ -3,8 +3,9 @@
 use cookie::Cookie;
 use cookie::time::OffsetDateTime;
 
-use super::target::Target;
 use crate::remote::Scheme;
+
+use super::target::Target;
 
 /// The cookies that servers have set.
 #[derive(Debug, Default)]

@@ -20,11 +20,11 @@ use secrecy::SecretString;
 use serde_json::Value;
 use tempfile::NamedTempFile;
 
+use crate::contract::row::{Argument, Shape};
 use crate::events::Fault;
-use crate::modules::contract::row::{Argument, Shape};
-use crate::modules::writing::local;
-use crate::modules::{Call, Failure};
 use crate::remote::{HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpSink, Scheme, Tls};
+use crate::writing::local;
+use crate::{Call, Failure};
 use jar::Jar;
 pub(crate) use surroundings::Surroundings;
 pub(crate) use target::{Target, file_name};

@@ -1,9 +1,9 @@
 //! What a host's own settings say about requests: proxies, logins in `.netrc`, and the authorities that it trusts.
 
+use crate::Failure;
 use crate::remote::{Probe, RunOptions};
 
 use super::target::Target;
-use crate::modules::Failure;
 
 /// Prints the proxies with the hosts that need none, the logins, and (with `$1`) the authorities, which are where Debian, Red Hat and SUSE keep them.
 const ASK: &str = r#"

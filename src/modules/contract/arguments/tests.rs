@@ -1,8 +1,9 @@
 use serde_json::json;
 
-use super::*;
 use crate::inventory::{Source, from_yaml};
-use crate::modules::{find, table};
+use crate::{find, table};
+
+use super::*;
 
 fn task(module: &str, args: &str) -> Task {
     let source = Source::new("pb.yml", args);
@@ -85,7 +86,7 @@ fn the_table_has_each_name_once() {
 
 #[test]
 fn a_bool_is_the_choice_that_means_the_same() {
-    let row = crate::modules::find("apt").unwrap();
+    let row = crate::find("apt").unwrap();
     let upgrade =
         |value: Value| complete(row, Map::from_iter([("upgrade".to_owned(), value)])).unwrap()["upgrade"].clone();
     assert_eq!((upgrade(Value::from(true)), upgrade(Value::from(false))), (Value::from("yes"), Value::from("no")));

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
+use crate::Failure;
+use crate::etcd::release::scratch::Copy;
 use crate::events::Fault;
-use crate::modules::Failure;
 use crate::remote::Probe;
 
 use super::disk;
-use crate::modules::etcd::release::scratch::Copy;
 
 /// Transfers a copy into the local folder `partial`, under its own name, and returns its size. The result must have the size and the checksum that
 /// the host announced. If it does not, nothing is left of it.
@@ -56,7 +56,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::modules::etcd::release::sha256;
+    use crate::etcd::release::sha256;
     use crate::remote::{RemoteHost, RemotePath};
     use crate::transport::LocalSession;
 
@@ -86,7 +86,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let folder = dir.path();
         std::fs::write(folder.join("copy.tar"), "a backup").unwrap();
-        crate::remote::tests::install("/dev/stdin", &folder.join("bin/cat"), "#!/bin/sh\nexec yes\n");
+        crate::program::install("/dev/stdin", &folder.join("bin/cat"), "#!/bin/sh\nexec yes\n");
         let failure = carried(folder, "copy.tar", sha256(b"a backup")).await.unwrap_err();
         assert!(
             failure.msg.contains("h1: download") && failure.msg.contains("expected 8 bytes, found "),

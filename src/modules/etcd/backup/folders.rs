@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use crate::modules::Failure;
+use crate::Failure;
 
 use super::{MANIFEST, Manifest, disk};
 

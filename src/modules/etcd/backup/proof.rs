@@ -4,14 +4,13 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
-use crate::etcd::{VersionAnswer, unsupported_arch};
+use crate::etcd::client::Client;
+use crate::etcd::host::facts::Facts;
+use crate::etcd::release::scratch;
+use crate::etcd_rules::{VersionAnswer, unsupported_arch};
 use crate::events::Fault;
-use crate::modules::{Call, Failure};
 use crate::remote::{Change, Probe, RemotePath};
-
-use crate::modules::etcd::client::Client;
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::release::scratch;
+use crate::{Call, Failure};
 
 /// How a backup was proven.
 #[derive(Clone, Debug, Serialize, Deserialize)]

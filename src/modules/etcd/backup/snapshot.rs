@@ -7,18 +7,18 @@ use std::time::Duration;
 use semver::Version;
 use serde::Deserialize;
 
-use crate::etcd::{KeyCount, KeyHash, MemberView, since, unsupported_arch};
+use crate::etcd::client::Client;
+use crate::etcd::cluster::key_hash::{self, Endpoint, Told};
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::tool;
+use crate::etcd::release::scratch::{self, Copy};
+use crate::etcd_rules::{KeyCount, KeyHash, MemberView, since, unsupported_arch};
 use crate::events::Fault;
-use crate::modules::{Call, Failure};
 use crate::remote::{Change, RemotePath, RunOptions};
+use crate::{Call, Failure};
 
 use super::database::Database;
 use super::proof::{self, HashKv, Proof};
-use crate::modules::etcd::client::Client;
-use crate::modules::etcd::cluster::key_hash::{self, Endpoint, Told};
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::tool;
-use crate::modules::etcd::release::scratch::{self, Copy};
 
 /// The file's name, on the host and on the control machine.
 pub(crate) const FILE: &str = "snapshot.db";
@@ -28,7 +28,7 @@ pub(crate) const FILE: &str = "snapshot.db";
 /// The member sends the SHA-256 of everything before as the last 32 bytes; the database itself consists of whole pages (etcd
 /// etcdserver/api/v3rpc/maintenance.go and clientv3/snapshot, read 2026-11-24).
 const SAVE: &str = concat!(
-    include_str!("../../../remote/sum.sh"),
+    include_str!("../../../hosts/remote/sum.sh"),
     r#"
 umask 077
 tool=$1 file=$2 endpoint=$3 ca=$4 cert=$5 key=$6

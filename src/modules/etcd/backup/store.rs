@@ -26,10 +26,10 @@ pub(crate) use fetch::fetch;
 
 use std::fmt;
 
+use crate::Failure;
+use crate::contract::arguments::is_template;
 use crate::events::Fault;
 use crate::inventory::{Node, Problem};
-use crate::modules::Failure;
-use crate::modules::contract::arguments::is_template;
 
 /// The environment variables with the keys, both of which are required.
 const KEYS: [&str; 2] = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"];

@@ -8,13 +8,12 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use crate::etcd::{Api, MemberView, V2Listing, V2Store, api, listing_with_hidden, since, v2_store};
+use crate::etcd::checks::v2_hidden;
+use crate::etcd::host::facts::Facts;
+use crate::etcd::release::hex;
+use crate::etcd_rules::{Api, MemberView, V2Listing, V2Store, api, listing_with_hidden, since, v2_store};
 use crate::events::{Fault, Kind};
-use crate::modules::{Call, Failure};
-
-use crate::modules::etcd::checks::v2_hidden;
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::release::hex;
+use crate::{Call, Failure};
 
 /// The name of the file on the control machine.
 pub(crate) const FILE: &str = "v2-keys.json";
@@ -56,7 +55,7 @@ pub(crate) async fn save(
     if api(&view.version) == Api::V2 || since::NO_V2_API.holds(version) {
         return Ok(None);
     }
-    let failed = |error: crate::modules::etcd::client::ClientError| {
+    let failed = |error: crate::etcd::client::ClientError| {
         Failure::on(Fault::Failed, &facts.host(), format!("read the v2 store: {error}"))
     };
     let Some(listing) = facts.client.v2_listing().await.map_err(failed)? else { return Ok(None) };

@@ -2,12 +2,11 @@
 
 use semver::Version;
 
-use crate::etcd::{Rules, minor_of, since};
-use crate::modules::contract::row::{Argument, Shape};
-use crate::modules::{Call, Failure, refused};
-
-use crate::modules::etcd::client::login::Stranger;
-use crate::modules::etcd::host::facts::Facts;
+use crate::contract::row::{Argument, Shape};
+use crate::etcd::client::login::Stranger;
+use crate::etcd::host::facts::Facts;
+use crate::etcd_rules::{Rules, minor_of, since};
+use crate::{Call, Failure, refused};
 
 /// The argument that accepts a hop with authentication enabled.
 pub(crate) const ACCEPT_AUTH_HOP: Argument = Argument::new(

@@ -3,11 +3,10 @@
 
 use std::time::Duration;
 
+use crate::etcd::host::facts::Facts;
 use crate::events::Kind;
-use crate::modules::{Call, Failure};
 use crate::remote::{Probe, Receipt, UnitState};
-
-use crate::modules::etcd::host::facts::Facts;
+use crate::{Call, Failure};
 
 /// Reports these units before anything is stopped.
 ///

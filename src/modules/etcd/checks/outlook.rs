@@ -5,7 +5,7 @@ use std::time::Instant;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::events::Kind;
-use crate::modules::{Call, Failure};
+use crate::{Call, Failure};
 
 /// The clock skew that is not reported. Raft does not depend on clocks; certificates, leases of 2.x and readers of logs do.
 const OFF: SignedDuration = SignedDuration::from_secs(1);

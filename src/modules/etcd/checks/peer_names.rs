@@ -1,10 +1,10 @@
 //! Checks that members accept the names in each other's certificates. Connections that are open hide a wrong name until a member restarts.
 
-use crate::etcd::{Flags, Side};
-use crate::modules::etcd::cluster::survey::Survey;
-use crate::modules::etcd::host::certificates::path_of;
-use crate::modules::etcd::host::facts::{Facts, PEM_CAP};
-use crate::modules::{Failure, refused};
+use crate::etcd::cluster::survey::Survey;
+use crate::etcd::host::certificates::path_of;
+use crate::etcd::host::facts::{Facts, PEM_CAP};
+use crate::etcd_rules::{Flags, Side};
+use crate::{Failure, refused};
 
 /// The next step after a certificate was refused for its names.
 pub(crate) const ALLOW: &str =

@@ -1,9 +1,8 @@
 //! Checks the free space on a host's disks, whether anything can be written there, and the memory for a second etcd.
 
-use crate::modules::{Failure, refused};
+use crate::etcd::host::data::Data;
 use crate::remote::{Change, Probe, RemotePath, Space};
-
-use crate::modules::etcd::host::data::Data;
+use crate::{Failure, refused};
 
 /// Returns the free space at a path where something will be written.
 ///

@@ -8,15 +8,14 @@ use std::time::Duration;
 
 use semver::Version;
 
-use crate::etcd::{self, ENABLE_V2, Flags, V2Left, minor_of, since};
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::failures::without_host;
+use crate::etcd::host::tool::{self, ETCDUTL, Tool};
+use crate::etcd::release::scratch;
+use crate::etcd_rules::{self, ENABLE_V2, Flags, V2Left, minor_of, since};
 use crate::events::{Fault, Kind};
-use crate::modules::{Call, Failure, refused};
 use crate::remote::{Attributes, Change, RemotePath, RunOptions};
-
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::failures::without_host;
-use crate::modules::etcd::host::tool::{self, ETCDUTL, Tool};
-use crate::modules::etcd::release::scratch;
+use crate::{Call, Failure, refused};
 
 /// Enough for a copy at 5 MiB/s of 64 MiB for each of five segments, and for reading it.
 const DEADLINE: Duration = Duration::from_secs(120);
@@ -60,8 +59,8 @@ pub(crate) async fn none(
     }
     match looked(call, change, facts, tools, from).await? {
         Said::None => Ok(()),
-        Said::Left(left, text) => judged(call, left, etcd::skips_v2_check(next, to), to, &text),
-        Said::Hidden(names) => judged_hidden(call, etcd::skips_v2_check(next, to), to, &names),
+        Said::Left(left, text) => judged(call, left, etcd_rules::skips_v2_check(next, to), to, &text),
+        Said::Hidden(names) => judged_hidden(call, etcd_rules::skips_v2_check(next, to), to, &names),
         Said::Unknown(why) => {
             let text = format!("{}: cannot check whether its log has entries of the v2 store: {why}", call.host);
             (call.say)(Kind::Warning { text })
@@ -97,9 +96,9 @@ pub(crate) async fn no_content(
     }
     match looked(call, change, facts, tools, &runs).await? {
         Said::Left(left, text) if left != V2Left::Entries => {
-            judged(call, V2Left::Content, etcd::skips_v2_check(next, to), to, &text)?;
+            judged(call, V2Left::Content, etcd_rules::skips_v2_check(next, to), to, &text)?;
         }
-        Said::Hidden(names) => judged_hidden(call, etcd::skips_v2_check(next, to), to, &names)?,
+        Said::Hidden(names) => judged_hidden(call, etcd_rules::skips_v2_check(next, to), to, &names)?,
         Said::None => return Ok(true),
         Said::Left(..) | Said::Unknown(_) => {}
     }
@@ -119,7 +118,7 @@ fn judged_hidden(call: &Call<'_>, skipped: bool, to: &Version, names: &[String])
 }
 
 fn hidden(to: &Version, names: &[String]) -> String {
-    let ((name, value), names) = (ENABLE_V2, etcd::first_names(names.iter().map(String::as_str)));
+    let ((name, value), names) = (ENABLE_V2, etcd_rules::first_names(names.iter().map(String::as_str)));
     format!(
         "its v2 store has hidden keys ({names}), which {to} silently drops\n\
          to move or delete them, set `{name}={value}` in the members' options and restart them one by one (`quorate run etcd-restart`); \
@@ -138,7 +137,7 @@ fn judged(call: &Call<'_>, left: V2Left, skipped: bool, to: &Version, text: &str
     let host = call.host;
     match left {
         V2Left::Content if skipped => {
-            let ((name, value), text) = (etcd::SKIP_CHECK, text.trim_start_matches("Error: "));
+            let ((name, value), text) = (etcd_rules::SKIP_CHECK, text.trim_start_matches("Error: "));
             let text = format!(
                 "{host}: its v2 store has content ({text}), but {to} starts anyway, since `{name}` is `{value}`"
             );
@@ -227,14 +226,14 @@ async fn look(
     if ran.success() {
         let found =
             change.probe().script("look for hidden keys of the v2 store", HIDDEN, &[copy.as_str()], None).await?;
-        let names = etcd::hidden_names(&String::from_utf8_lossy(&found.stdout));
-        return Ok(if names.is_empty() { Said::None } else { Said::Hidden(etcd::outermost(&names, &[])) });
+        let names = etcd_rules::hidden_names(&String::from_utf8_lossy(&found.stdout));
+        return Ok(if names.is_empty() { Said::None } else { Said::Hidden(etcd_rules::outermost(&names, &[])) });
     }
     let text = String::from_utf8_lossy(&ran.stdout).into_owned();
     // The tool's log comes before that, as lines of JSON.
     let last = text.lines().rev().find(|line| line.starts_with("Error")).or_else(|| text.lines().last());
     let text = last.map_or_else(|| ran.words(), |line| line.trim().to_owned());
-    Ok(match etcd::v2_left(&text) {
+    Ok(match etcd_rules::v2_left(&text) {
         Some(left) => Said::Left(left, text),
         None => Said::Unknown(text),
     })

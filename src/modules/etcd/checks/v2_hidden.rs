@@ -5,10 +5,9 @@ use std::time::Duration;
 
 use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
 
-use crate::etcd;
+use crate::etcd::host::facts::Facts;
+use crate::etcd_rules;
 use crate::remote::RunOptions;
-
-use crate::modules::etcd::host::facts::Facts;
 
 /// The number of names queried at a time.
 const AT_ONCE: usize = 8;
@@ -42,7 +41,7 @@ pub(crate) async fn names(facts: &Facts) -> Result<Vec<String>, String> {
         let why = if ran.cut { "there are too many".to_owned() } else { ran.words() };
         return Err(format!("cannot list the hidden keys of the v2 store: {why}"));
     }
-    let found = etcd::hidden_names(&String::from_utf8_lossy(&ran.stdout));
+    let found = etcd_rules::hidden_names(&String::from_utf8_lossy(&ran.stdout));
     let asked = stream::iter(found).map(|name| async move { facts.client.v2_has(&name).await.map(|is| (name, is)) });
     let asked: Result<Vec<(String, bool)>, _> = asked.buffered(AT_ONCE).try_collect().await;
     let asked = asked.map_err(|error| format!("hidden keys of the v2 store: {error}"))?;
@@ -54,7 +53,7 @@ pub(crate) async fn names(facts: &Facts) -> Result<Vec<String>, String> {
 /// # Errors
 /// As [`names`].
 pub(crate) async fn with_hidden(facts: &Facts, mut top: Vec<String>) -> Result<Vec<String>, String> {
-    let hidden = etcd::outermost(&names(facts).await?, &top);
+    let hidden = etcd_rules::outermost(&names(facts).await?, &top);
     top.extend(hidden);
     Ok(top)
 }

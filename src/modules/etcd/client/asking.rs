@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use secrecy::{ExposeSecret, SecretString};
 
-use crate::etcd::{self, Asks};
+use crate::etcd_rules::{self, Asks};
 use crate::remote::{HttpRequest, HttpResponse};
 
 use super::login::Stranger;
@@ -49,7 +49,7 @@ impl Client {
         let member = self.member();
         let shown = self.login.token(&member);
         let answer = self.sent(with_token(request.clone(), shown.as_ref())).await?;
-        match etcd::asks(answer.status, &answer.body, shown.is_some()) {
+        match etcd_rules::asks(answer.status, &answer.body, shown.is_some()) {
             None => return Ok(answer),
             Some(Asks::Who) => {}
             Some(asks) => return Err(self.stranger(asks)),
@@ -61,7 +61,7 @@ impl Client {
         };
         let token = self.login.renew(&member, shown.as_ref(), authenticate).await?;
         let answer = self.sent(with_token(request, Some(&token))).await?;
-        match etcd::asks(answer.status, &answer.body, true) {
+        match etcd_rules::asks(answer.status, &answer.body, true) {
             // A member that has just started may not know the token yet.
             None | Some(Asks::Who) => Ok(answer),
             Some(asks) => Err(self.stranger(asks)),
@@ -81,13 +81,13 @@ impl Client {
         let member = self.member();
         let shown = self.login.basic(&member);
         let answer = self.sent(with_password(request.clone(), shown.as_ref())).await?;
-        if !etcd::v2_asks(answer.status) {
+        if !etcd_rules::v2_asks(answer.status) {
             return Ok(answer);
         }
         if shown.is_none() {
             let _turn = self.login.introduce(&member).await?;
             let answer = self.sent(with_password(request, self.login.basic(&member).as_ref())).await?;
-            if !etcd::v2_asks(answer.status) {
+            if !etcd_rules::v2_asks(answer.status) {
                 return Ok(answer);
             }
         }
@@ -96,7 +96,7 @@ impl Client {
 
     pub(super) async fn sent(&self, mut request: HttpRequest) -> Result<HttpResponse, ClientError> {
         let call = GATEWAYS.iter().find_map(|prefix| request.path.strip_prefix(prefix)?.strip_prefix('/'));
-        if let Some(call) = call.filter(|_| self.needs_grpc && self.secure()).and_then(etcd::Rpc::of) {
+        if let Some(call) = call.filter(|_| self.needs_grpc && self.secure()).and_then(etcd_rules::Rpc::of) {
             return Box::pin(self.by_grpc(&call, request)).await;
         }
         // Without this header, 3.2 over TLS denies calls with a good token, and its log names the member's own certificate as the user. The gateway

@@ -4,7 +4,7 @@ use secrecy::SecretString;
 use serde_json::Value;
 
 use crate::events::Fault;
-use crate::modules::{Failure, Fleet};
+use crate::{Failure, Fleet};
 
 /// The variables: paths on this machine, relative to where quorate was started.
 const CERTIFICATE: &str = "etcd_client_cert";

@@ -7,7 +7,7 @@
 use semver::Version;
 use serde_json::json;
 
-use crate::etcd::{self, AnswerError, Asks, Flags, Rpc};
+use crate::etcd_rules::{self, AnswerError, Asks, Flags, Rpc};
 use crate::remote::{HttpRequest, HttpResponse};
 
 use super::{Client, ClientError};
@@ -22,7 +22,7 @@ pub(super) struct Instead {
 
 impl Client {
     /// Returns the client for a member with these options.
-    pub(in crate::modules::etcd) fn with_options(self, flags: &Flags) -> Self {
+    pub(in crate::etcd) fn with_options(self, flags: &Flags) -> Self {
         let has_grpc = flags.http_urls() == flags.listen_client_urls();
         Self { instead: Instead { has_grpc, may_lack_gateway: flags.lacks_gateway(&Version::new(3, 4, 23)) }, ..self }
     }
@@ -34,7 +34,7 @@ impl Client {
         request: HttpRequest,
     ) -> Result<HttpResponse, ClientError> {
         let is_missing = self.instead.may_lack_gateway && answer.status == 404 && !answer.body.starts_with(b"{");
-        let rejects_name = matches!(etcd::asks(answer.status, &answer.body, false), Some(Asks::OtherCertificate));
+        let rejects_name = matches!(etcd_rules::asks(answer.status, &answer.body, false), Some(Asks::OtherCertificate));
         let call = request.path.strip_prefix("/v3/").filter(|_| self.instead.has_grpc && (is_missing || rejects_name));
         let Some(rpc) = call.and_then(Rpc::of) else { return Ok(answer) };
         if rejects_name

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::etcd::{self, Api, Copied, V2Key, V2Made};
+use crate::etcd_rules::{self, Api, Copied, V2Key, V2Made};
 
 use super::{CHANGE, Client, ClientError};
 
@@ -19,7 +19,7 @@ impl Client {
     /// Takes the lock or renews it. Returns whether `holder`, a word of letters and digits, has it now.
     pub(crate) async fn take_lock(&self, holder: &str) -> Result<bool, ClientError> {
         let key = key(holder);
-        let Api::V3 { prefix } = etcd::api(&self.version().await?) else {
+        let Api::V3 { prefix } = etcd_rules::api(&self.version().await?) else {
             let renew = format!("/v2/keys{KEY}?prevValue={holder}&value={holder}&ttl={LEASE}");
             return Ok(self.v2_make(&key).await? == V2Made::Now
                 || self.perform(self.request("PUT", &renew, CHANGE)).await?.status == 200);
@@ -27,8 +27,8 @@ impl Client {
         // Not every gateway can keep a lease alive, so the key gets a new one each time.
         let lease = Some(self.lease(prefix, LEASE).await?);
         for replaces in [Some(holder), None] {
-            let answer = self.call(prefix, "kv/txn", &etcd::copy_of(&key, lease, replaces)).await?;
-            match etcd::copied(&key, answer.status, &answer.body) {
+            let answer = self.call(prefix, "kv/txn", &etcd_rules::copy_of(&key, lease, replaces)).await?;
+            match etcd_rules::copied(&key, answer.status, &answer.body) {
                 // There is no key to compare.
                 Err(_) if replaces.is_some() => {}
                 copied => return Ok(copied? == Copied::Now),
@@ -39,9 +39,9 @@ impl Client {
 
     /// Releases the lock, if `holder` has it.
     pub(crate) async fn release_lock(&self, holder: &str) -> Result<(), ClientError> {
-        match etcd::api(&self.version().await?) {
+        match etcd_rules::api(&self.version().await?) {
             Api::V2 => self.send("DELETE", &format!("/v2/keys{KEY}?prevValue={holder}"), &json!(null)).await.map(drop),
-            Api::V3 { prefix } => self.call(prefix, "kv/txn", &etcd::removal_of(&key(holder))).await.map(drop),
+            Api::V3 { prefix } => self.call(prefix, "kv/txn", &etcd_rules::removal_of(&key(holder))).await.map(drop),
         }
     }
 }

@@ -14,10 +14,9 @@ use parking_lot::{Mutex, MutexGuard};
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::{Value, json};
 
-use crate::etcd;
 use crate::events::Fault;
-use crate::modules::{Failure, Fleet};
 use crate::remote::HttpResponse;
+use crate::{Failure, Fleet, etcd_rules};
 
 use super::ClientError;
 
@@ -187,15 +186,15 @@ impl Login {
         let password = self.may_try()?;
         let body = json!({ "name": self.user, "password": password.expose_secret() });
         let answer = authenticate(body.to_string().into_bytes()).await?;
-        match etcd::login(answer.status, &answer.body) {
-            etcd::Login::Token(token) => {
+        match etcd_rules::login(answer.status, &answer.body) {
+            etcd_rules::Login::Token(token) => {
                 let token = SecretString::from(token);
                 locked(&self.known.tokens).insert(member.to_owned(), token.clone());
                 Ok(token)
             }
-            etcd::Login::Wrong => Err(self.was_wrong().into()),
-            etcd::Login::OtherCertificate => Err(Stranger::CommonName.into()),
-            etcd::Login::Unknown(said) => Err(ClientError::NoToken(said)),
+            etcd_rules::Login::Wrong => Err(self.was_wrong().into()),
+            etcd_rules::Login::OtherCertificate => Err(Stranger::CommonName.into()),
+            etcd_rules::Login::Unknown(said) => Err(ClientError::NoToken(said)),
         }
     }
 }

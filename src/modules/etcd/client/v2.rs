@@ -3,7 +3,7 @@
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
 use serde_json::json;
 
-use crate::etcd::{self, Removed, V2Folder, V2Key, V2Listing, V2Made, V2Store};
+use crate::etcd_rules::{self, Removed, V2Folder, V2Key, V2Listing, V2Made, V2Store};
 use crate::remote::HttpResponse;
 
 use super::{CHANGE, Client, ClientError, QUESTION, STORE_CAP, WHOLE_STORE, header};
@@ -27,32 +27,32 @@ impl Client {
     /// Lists the keys directly below the root of the v2 store that are not hidden, each with its slash.
     pub(crate) async fn v2_top(&self) -> Result<Vec<String>, ClientError> {
         let answer = self.get("/v2/keys/").await?;
-        Ok(etcd::v2_top(answer.status, &answer.body)?)
+        Ok(etcd_rules::v2_top(answer.status, &answer.body)?)
     }
 
     /// Lists the top-level keys of the v2 store like `v2_top`; `None` if the member does not serve the v2 API.
     pub(crate) async fn v2_top_if_served(&self) -> Result<Option<Vec<String>>, ClientError> {
         let answer = self.get("/v2/keys/").await?;
-        if etcd::lacks_v2_api(answer.status, &answer.body) {
+        if etcd_rules::lacks_v2_api(answer.status, &answer.body) {
             return Ok(None);
         }
-        Ok(Some(etcd::v2_top(answer.status, &answer.body)?))
+        Ok(Some(etcd_rules::v2_top(answer.status, &answer.body)?))
     }
 
     /// Removes a key of the v2 store and everything below it.
     pub(crate) async fn v2_delete(&self, key: &str) -> Result<(), ClientError> {
         let path = format!("/v2/keys{}?recursive=true&dir=true", escaped(key));
         let answer = self.json("DELETE", &path, &json!(null), CHANGE).await?;
-        Ok(etcd::v2_deleted(answer.status, &answer.body)?)
+        Ok(etcd_rules::v2_deleted(answer.status, &answer.body)?)
     }
 
     /// Reads everything in the v2 store that is not hidden, and the contents of these hidden names, the deepest first.
     pub(crate) async fn v2_store(&self, hidden: &[String]) -> Result<V2Store, ClientError> {
         let answer = self.v2_whole().await?;
-        let mut store = etcd::v2_store(answer.status, &answer.body)?;
+        let mut store = etcd_rules::v2_store(answer.status, &answer.body)?;
         for name in hidden.iter().rev() {
             if let Some(body) = self.v2_below(name).await? {
-                store = store.with_hidden(etcd::v2_store(200, &body)?);
+                store = store.with_hidden(etcd_rules::v2_store(200, &body)?);
             }
         }
         Ok(store)
@@ -62,13 +62,13 @@ impl Client {
     pub(crate) async fn v2_below(&self, key: &str) -> Result<Option<Vec<u8>>, ClientError> {
         let path = format!("/v2/keys{}?recursive=true&sorted=true", escaped(key));
         let answer = self.ask(&path, WHOLE_STORE, STORE_CAP).await?;
-        Ok(etcd::v2_is_there(answer.status, &answer.body)?.then_some(answer.body))
+        Ok(etcd_rules::v2_is_there(answer.status, &answer.body)?.then_some(answer.body))
     }
 
     /// Whether the key exists.
     pub(crate) async fn v2_has(&self, key: &str) -> Result<bool, ClientError> {
         let answer = self.get(&format!("/v2/keys{}", escaped(key))).await?;
-        Ok(etcd::v2_is_there(answer.status, &answer.body)?)
+        Ok(etcd_rules::v2_is_there(answer.status, &answer.body)?)
     }
 
     async fn v2_whole(&self) -> Result<HttpResponse, ClientError> {
@@ -87,7 +87,7 @@ impl Client {
 
     async fn v2_removed(&self, path: String) -> Result<Removed, ClientError> {
         let answer = self.json("DELETE", &path, &json!(null), CHANGE).await?;
-        Ok(etcd::v2_removed(answer.status, &answer.body)?)
+        Ok(etcd_rules::v2_removed(answer.status, &answer.body)?)
     }
 
     /// Returns everything in the v2 store that is not hidden, as the member's own store has it, without adding an entry to the cluster's log (etcd
@@ -95,13 +95,13 @@ impl Client {
     pub(crate) async fn v2_listing(&self) -> Result<Option<V2Listing>, ClientError> {
         let answer = self.v2_whole().await?;
         let index = header(&answer, "X-Etcd-Index", 10).ok();
-        Ok(etcd::v2_listing(answer.status, index, answer.body)?)
+        Ok(etcd_rules::v2_listing(answer.status, index, answer.body)?)
     }
 
     /// Whether the v2 store requires a login. This sends no password: a refusal also means that a login is required.
     pub(crate) async fn v2_auth(&self) -> Result<bool, ClientError> {
         let answer = self.sent(self.request("GET", "/v2/auth/enable", QUESTION)).await?;
-        Ok(etcd::v2_auth(answer.status, &answer.body)?)
+        Ok(etcd_rules::v2_auth(answer.status, &answer.body)?)
     }
 
     /// Creates a key in the v2 store if its name does not exist yet.
@@ -119,6 +119,6 @@ impl Client {
         request.headers = vec![("Content-Type".to_owned(), "application/x-www-form-urlencoded".to_owned())];
         request.body = form(what, ttl);
         let answer = self.perform(request).await?;
-        Ok(etcd::v2_made(answer.status, &answer.body)?)
+        Ok(etcd_rules::v2_made(answer.status, &answer.body)?)
     }
 }

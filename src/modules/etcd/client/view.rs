@@ -3,7 +3,7 @@
 use semver::Version;
 use serde_json::json;
 
-use crate::etcd::{self, Api, Health, MemberEntry, MemberView, SentBytes, VersionAnswer};
+use crate::etcd_rules::{self, Api, Health, MemberEntry, MemberView, SentBytes, VersionAnswer};
 
 use super::{Client, ClientError};
 
@@ -19,7 +19,7 @@ impl Client {
     /// Reads everything that the verdicts are based on, through the API that this member currently serves.
     pub(crate) async fn view(&self) -> Result<MemberView, ClientError> {
         let version = self.version().await?;
-        match etcd::api(&version) {
+        match etcd_rules::api(&version) {
             Api::V2 => Box::pin(self.view_by_v2(version)).await,
             Api::V3 { prefix } => Box::pin(self.view_by_gateway(version, prefix)).await,
         }
@@ -27,30 +27,30 @@ impl Client {
 
     /// Returns this member's list of all members, for which it needs no quorum.
     pub(crate) async fn members(&self) -> Result<Vec<MemberEntry>, ClientError> {
-        let Api::V3 { prefix } = etcd::api(&self.version().await?) else {
+        let Api::V3 { prefix } = etcd_rules::api(&self.version().await?) else {
             let answer = self.get("/v2/members").await?;
-            return Ok(etcd::members(answer.status, &answer.body)?);
+            return Ok(etcd_rules::members(answer.status, &answer.body)?);
         };
         let answer = self.question(prefix, "cluster/member/list", &json!({})).await?;
-        Ok(etcd::gateway_members(answer.status, &answer.body)?)
+        Ok(etcd_rules::gateway_members(answer.status, &answer.body)?)
     }
 
     /// Returns the bytes sent to each peer; empty if the member does not report them.
     pub(crate) async fn sent_to_peers(&self) -> SentBytes {
         let answer = self.get("/metrics").await.ok().filter(|answer| answer.status == 200);
-        answer.map(|answer| etcd::sent_to_peers(&String::from_utf8_lossy(&answer.body))).unwrap_or_default()
+        answer.map(|answer| etcd_rules::sent_to_peers(&String::from_utf8_lossy(&answer.body))).unwrap_or_default()
     }
 
     /// Queries `/readyz` if the version has it: it also reads through raft, and fails if the member knows that its data is damaged.
     async fn ready(&self, version: &Version) -> Result<(), ClientError> {
-        if !etcd::tells_ready(version) {
+        if !etcd_rules::tells_ready(version) {
             return Ok(());
         }
         let answer = self.get("/readyz").await?;
-        let Err(why) = etcd::ready(answer.status, &answer.body) else { return Ok(()) };
+        let Err(why) = etcd_rules::ready(answer.status, &answer.body) else { return Ok(()) };
         // The operator then needs to know whether the member may become ready by itself.
         Err(match self.get("/livez").await {
-            Ok(alive) => etcd::not_ready(why, alive.status, &alive.body),
+            Ok(alive) => etcd_rules::not_ready(why, alive.status, &alive.body),
             Err(_) => why,
         }
         .into())
@@ -68,7 +68,7 @@ impl Client {
         let members = members?;
         let stats = stats?;
         let position = position?;
-        let stats = etcd::self_stats(stats.status, &stats.body)?;
+        let stats = etcd_rules::self_stats(stats.status, &stats.body)?;
         let leader = if stats.leads { Some(stats.id) } else { stats.leader };
         Ok(MemberView {
             id: stats.id,
@@ -77,12 +77,12 @@ impl Client {
             version,
             // `/health` is based on these two, but waits: a leader, and an applied index that moves, which `read` shows at once.
             health: if leader.is_some() { Health::Healthy } else { Health::Unhealthy },
-            members: etcd::members(members.status, &members.body)?,
+            members: etcd_rules::members(members.status, &members.body)?,
             leader,
             index: position.index,
             term: position.term,
             // 2.0 has no such status, and it may be turned off: then only the indices are compared.
-            raft: vars.ok().and_then(|vars| etcd::raft_status(vars.status, &vars.body)),
+            raft: vars.ok().and_then(|vars| etcd_rules::raft_status(vars.status, &vars.body)),
             read: told(read)?,
             alarms: Vec::new(),
             store: None,
@@ -104,9 +104,9 @@ impl Client {
         let status = status?;
         let members = members?;
         let alarms = alarms?;
-        let status = etcd::member_status(&version.server, status.status, &status.body)?;
-        let members = etcd::gateway_members(members.status, &members.body)?;
-        let alarms = etcd::alarms(alarms.status, &alarms.body)?;
+        let status = etcd_rules::member_status(&version.server, status.status, &status.body)?;
+        let members = etcd_rules::gateway_members(members.status, &members.body)?;
+        let alarms = etcd_rules::alarms(alarms.status, &alarms.body)?;
         let name = members.iter().find(|entry| entry.id == status.id).map(|entry| entry.name.clone());
         // For damaged data, `/readyz` says no more than the alarm does, and whether the member serves reads is a separate question.
         let read = if alarms.is_empty() { read.and(ready) } else { read };
@@ -121,7 +121,7 @@ impl Client {
             leader: status.leader,
             index: status.index,
             term: status.term,
-            raft: vars.ok().and_then(|vars| etcd::raft_status(vars.status, &vars.body)),
+            raft: vars.ok().and_then(|vars| etcd_rules::raft_status(vars.status, &vars.body)),
             read: told(read)?,
             alarms,
             store: Some(status.store),

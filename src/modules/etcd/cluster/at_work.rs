@@ -4,10 +4,10 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 
+use crate::etcd::host::unit::unit_on;
 use crate::events::{Fault, Kind};
-use crate::modules::etcd::host::unit::unit_on;
-use crate::modules::{Call, Failure, Fleet, OnHost};
 use crate::remote::{Probe, Transaction};
+use crate::{Call, Failure, Fleet, OnHost};
 
 /// Reports progress.
 type Say<'a> = &'a (dyn Fn(Kind) -> Result<(), Failure> + Send + Sync);

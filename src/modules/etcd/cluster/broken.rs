@@ -6,8 +6,8 @@ use std::time::Instant;
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 
-use crate::modules::etcd::host::facts::{Facts, PATIENCE, PAUSE};
-use crate::modules::{Fleet, OnHost};
+use crate::etcd::host::facts::{Facts, PATIENCE, PAUSE};
+use crate::{Fleet, OnHost};
 
 /// The state of a member that does not serve. The first kind is mended first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

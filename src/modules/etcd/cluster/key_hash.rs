@@ -4,11 +4,10 @@ use std::time::Duration;
 
 use semver::Version;
 
-use crate::etcd::{self, HashBy, KeyHash};
+use crate::etcd::client::Client;
+use crate::etcd::host::facts::Facts;
+use crate::etcd_rules::{self, HashBy, KeyHash};
 use crate::remote::{Probe, RemotePath, RunOptions};
-
-use crate::modules::etcd::client::Client;
-use crate::modules::etcd::host::facts::Facts;
 
 /// How long a member may take to read its whole database.
 const DEADLINE: Duration = Duration::from_secs(90);
@@ -72,7 +71,7 @@ pub(crate) async fn of_member_by(
 ) -> Result<Told, String> {
     let endpoint =
         Endpoint { probe: facts.client.probe(), tool: tool.clone(), url: facts.tool_url(), tls: facts.tool_tls() };
-    let by_tool = matches!(etcd::hash_by(version), Some(HashBy::Tool));
+    let by_tool = matches!(etcd_rules::hash_by(version), Some(HashBy::Tool));
     let words = if by_tool { facts.tool_words() } else { "" };
     of(&facts.client, endpoint, version, revision).await.map_err(|why| format!("{why}{words}"))
 }
@@ -87,7 +86,7 @@ pub(crate) async fn of(
     version: &Version,
     revision: u64,
 ) -> Result<Told, String> {
-    match etcd::hash_by(version) {
+    match etcd_rules::hash_by(version) {
         None => Ok(Told::Unknown(format!("etcd {version} does not report the hash of its keys"))),
         Some(HashBy::Gateway) => client.key_hash(revision).await.map(Told::from).map_err(|error| error.to_string()),
         Some(HashBy::Tool) => by_tool(client, endpoint, revision).await,
@@ -112,5 +111,5 @@ async fn by_tool(client: &Client, endpoint: Endpoint<'_>, revision: u64) -> Resu
         return Ok(Told::Unknown(format!("{}: {tool} is not an etcdctl of 3.3 or later", probe.name())));
     }
     let said = if ran.success() { &ran.stdout } else { &ran.stderr };
-    etcd::key_hash_of_tool(ran.success(), said).map(Told::from).map_err(|error| error.to_string())
+    etcd_rules::key_hash_of_tool(ran.success(), said).map(Told::from).map_err(|error| error.to_string())
 }

@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use semver::Version;
 
-use crate::etcd::{self, ClusterView, SentBytes, WayBack};
+use crate::etcd::host::installed::Installed;
+use crate::etcd_rules::{self, ClusterView, SentBytes, WayBack};
 use crate::events::Kind;
-use crate::modules::{Call, Failure, refused};
+use crate::{Call, Failure, refused};
 
 use super::survey::{PAUSE, Survey};
-use crate::modules::etcd::host::installed::Installed;
 
 /// How long two members may take to find each other: some 10 s after a start were seen in the lab, on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(40);
@@ -58,7 +58,7 @@ pub(crate) async fn reach_each_other(
         false => sent(survey, &new).await,
     };
     loop {
-        let apart = etcd::apart(&before, &sent(survey, &new).await);
+        let apart = etcd_rules::apart(&before, &sent(survey, &new).await);
         let name = |id: &u64| new.get(id).copied().unwrap_or_default();
         let Some((one, other)) = apart.first().map(|(one, other)| (name(one), name(other))) else { return Ok(()) };
         if begun.elapsed() > PATIENCE {

@@ -2,15 +2,14 @@
 
 use futures_util::future::join_all;
 
-use crate::etcd;
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::failures::{followed_by, is_not_running};
+use crate::etcd::host::unit::unit_on;
 use crate::events::Fault;
-use crate::modules::{Failure, Fleet};
 use crate::remote::UnitState;
+use crate::{Failure, Fleet, etcd_rules};
 
 use super::survey::PAUSE;
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::failures::{followed_by, is_not_running};
-use crate::modules::etcd::host::unit::unit_on;
 
 /// For how many looks a cluster must lack its quorum if members only know no leader: they also know none during an election, which takes one to two
 /// seconds; ten looks are 5 s.
@@ -122,7 +121,7 @@ fn too_few(hosts: usize, known: &[Known]) -> Option<String> {
         Known::Answers { leader: true, .. } | Known::Passing => None,
         Known::Answers { host, .. } => Some(format!("{host} knows no leader")),
     });
-    let (out, quorum): (Vec<String>, usize) = (out.collect(), etcd::quorum(hosts));
+    let (out, quorum): (Vec<String>, usize) = (out.collect(), etcd_rules::quorum(hosts));
     let lost = hosts.saturating_sub(out.len()) < quorum;
     lost.then(|| format!("the quorum is lost: {quorum} of {hosts} members are needed, but {}", out.join(", ")))
 }

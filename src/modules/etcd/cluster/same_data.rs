@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::future::join_all;
 use semver::Version;
 
-use crate::etcd::{self, ClusterView, HashBy, Sameness};
+use crate::etcd_rules::{self, ClusterView, HashBy, Sameness};
 use crate::events::{Cause, Kind};
-use crate::modules::{Call, Failure};
+use crate::{Call, Failure};
 
 use super::key_hash::{self, Told};
 use super::survey::{PAUSE, Survey};
@@ -81,14 +81,14 @@ async fn once(survey: &Survey) -> Result<Once, Cause> {
     for (host, told) in &view.hosts {
         let member = told.as_ref().map_err(|reason| Cause::on(host, reason))?;
         let version = member.version.server.clone();
-        let store = member.store.as_ref().filter(|_| etcd::hash_by(&version).is_some());
+        let store = member.store.as_ref().filter(|_| etcd_rules::hash_by(&version).is_some());
         let Some(store) = store else { return Ok(Once::Known(SameData::TooOld)) };
         revision = revision.min(store.revision);
         versions.insert(host.clone(), version);
     }
     // It is untested whether different minors compute the same hash before 3.5.10.
-    let minors: BTreeSet<_> = versions.values().map(etcd::minor_of).collect();
-    if minors.len() > 1 && versions.values().any(|version| etcd::hash_by(version) == Some(HashBy::Tool)) {
+    let minors: BTreeSet<_> = versions.values().map(etcd_rules::minor_of).collect();
+    if minors.len() > 1 && versions.values().any(|version| etcd_rules::hash_by(version) == Some(HashBy::Tool)) {
         let why = "the members run several minor versions, and before 3.5.10 hashes are comparable only within one"
             .to_owned();
         return Ok(Once::Known(SameData::Unknown(why)));
@@ -129,7 +129,7 @@ async fn compare(
         }
     }
     // If two members differ, that is certain, whatever a third would have reported.
-    Ok(match (etcd::sameness(&hashes), unknown) {
+    Ok(match (etcd_rules::sameness(&hashes), unknown) {
         (Sameness::Same | Sameness::NotNow, Some(why)) => Once::Known(SameData::Unknown(why)),
         (sameness, _) => Once::Compared(revision, sameness),
     })
@@ -137,7 +137,7 @@ async fn compare(
 
 async fn ask(
     host: &str,
-    facts: &Result<crate::modules::etcd::host::facts::Facts, Failure>,
+    facts: &Result<crate::etcd::host::facts::Facts, Failure>,
     version: Option<&Version>,
     revision: u64,
 ) -> Result<(String, Told), Cause> {

@@ -7,15 +7,15 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 
-use crate::etcd::{self, ClusterView, MemberView, NotNow, may_stop};
+use crate::etcd_rules::{self, ClusterView, MemberView, NotNow, may_stop};
 use crate::events::Fault;
-use crate::modules::guards::guard::shutdowns::{Stops, allow, unless_held};
-use crate::modules::{Failure, Fleet, refused};
+use crate::guards::guard::shutdowns::{Stops, allow, unless_held};
+use crate::{Failure, Fleet, refused};
 
-use crate::modules::etcd::client::Client;
-use crate::modules::etcd::host::facts::{Facts, is_misled, is_not_asked};
-pub(crate) use crate::modules::etcd::host::facts::{PATIENCE, PAUSE};
-use crate::modules::etcd::host::failures::{is_not_running, mark_not_running, without_host};
+use crate::etcd::client::Client;
+use crate::etcd::host::facts::{Facts, is_misled, is_not_asked};
+pub(crate) use crate::etcd::host::facts::{PATIENCE, PAUSE};
+use crate::etcd::host::failures::{is_not_running, mark_not_running, without_host};
 
 /// How long looks are repeated while all members serve reads: no member is down then, so waiting costs nothing, while a halt because of a slow minute
 /// leaves a rolling play half done. This applies to a look that takes too long, to terms that differ while leaders change, and to a member that is
@@ -68,7 +68,7 @@ pub(crate) fn serving(view: &ClusterView) -> usize {
 
 /// Returns what a failure means if that many of the voters are healthy.
 pub(crate) fn fault_by_quorum(sound: usize, voters: usize) -> Fault {
-    if sound >= etcd::quorum(voters) { Fault::MemberDown } else { Fault::QuorumLost }
+    if sound >= etcd_rules::quorum(voters) { Fault::MemberDown } else { Fault::QuorumLost }
 }
 
 /// Returns what a "no" after this look means for the operator. A member is not called down if another one answered in its place.
@@ -150,7 +150,7 @@ fn before_a_stop(view: &ClusterView, not_asked: usize, fault: Fault) -> Fault {
     let all = view.hosts.len();
     match fault {
         Fault::MemberDown | Fault::QuorumLost if not_asked > 0 => match fault {
-            _ if may_serve < etcd::quorum(all) => Fault::QuorumLost,
+            _ if may_serve < etcd_rules::quorum(all) => Fault::QuorumLost,
             Fault::MemberDown if may_serve < all => Fault::MemberDown,
             _ => Fault::Unreachable,
         },
@@ -425,7 +425,7 @@ impl Survey {
                 lists.into_iter().flatten().max_by_key(Vec::len).unwrap_or_default()
             }
         };
-        etcd::may_mend(&look.view, host, &members, &look.unknown)
+        etcd_rules::may_mend(&look.view, host, &members, &look.unknown)
     }
 
     /// Gathers the missing facts again where the host itself was reachable: a process may just have been starting.
@@ -528,7 +528,7 @@ mod tests {
 
     #[test]
     fn a_member_is_only_known_to_be_down_if_its_host_could_ask_it() {
-        let not_asked = serde_json::Map::from_iter([(crate::modules::NOT_ASKED.to_owned(), true.into())]);
+        let not_asked = serde_json::Map::from_iter([(crate::NOT_ASKED.to_owned(), true.into())]);
         let failures = [
             ("h1", refused("h1", "stopped")),
             ("h2", refused("h2", "no tunnel").with(not_asked)),

@@ -4,25 +4,23 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use crate::etcd::{self, CatchUp, ClusterView, Health, Lag, NotNow};
+use crate::etcd::cluster::at_work;
+use crate::etcd::cluster::broken::{Broken, Mending};
+use crate::etcd::cluster::survey::{Look, PAUSE, Patience, Survey, fault_of, is_lost, may_stop_from_now};
+use crate::etcd::host::unit::{PROGRAMS, named};
+use crate::etcd::member::{Times, at_end};
+use crate::etcd_rules::{self, CatchUp, ClusterView, Health, Lag, NotNow};
 use crate::events::{Fault, Kind};
-use crate::modules::guards::guard::jobs::is_changing;
-use crate::modules::guards::guard::shutdowns::warn;
-use crate::modules::guards::guard::waits::unless_stopped;
-use crate::modules::guards::guard::{
-    After, AnyTask, Choice, Cluster, Condition, OnHost, PermissionRequest, Signs, last_words,
-};
-use crate::modules::{Failure, Fleet};
+use crate::guards::guard::jobs::is_changing;
+use crate::guards::guard::shutdowns::warn;
+use crate::guards::guard::waits::unless_stopped;
+use crate::guards::guard::{After, AnyTask, Choice, Cluster, Condition, OnHost, PermissionRequest, Signs, last_words};
 use crate::remote::{GateRule, Probe, UnitState};
 use crate::transport::BoxFuture;
+use crate::{Failure, Fleet};
 
 use super::around::{Around, OfHosts, is_on};
 use super::{EtcdGuard, accepted_alarm, gate_rule, mending, shared_lock, verdict};
-use crate::modules::etcd::cluster::at_work;
-use crate::modules::etcd::cluster::broken::{Broken, Mending};
-use crate::modules::etcd::cluster::survey::{Look, PAUSE, Patience, Survey, fault_of, is_lost, may_stop_from_now};
-use crate::modules::etcd::host::unit::{PROGRAMS, named};
-use crate::modules::etcd::member::{Times, at_end};
 
 /// After this many restarts by systemd, a program counts as one that does not stay up.
 const STARTS: u32 = 2;
@@ -125,7 +123,7 @@ async fn next(request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
         let view = seen.view;
         let waiting = request.waiting.iter().map(|on| on.host.clone()).filter(|host| view.hosts.contains_key(host));
         let waiting: Vec<String> = waiting.collect();
-        let Some((host, rank)) = etcd::next(&view, &waiting) else {
+        let Some((host, rank)) = etcd_rules::next(&view, &waiting) else {
             return Err(Failure::on(Fault::Failed, &first.host, "the member on this host does not answer"));
         };
         let choice = |may: bool, reason: String| {
@@ -273,13 +271,13 @@ async fn gone(probe: &Probe, request: &PermissionRequest<'_>, host: &str, unit: 
     for on in request.known.iter().filter(|on| on.host != host) {
         if let Ok(around) = Around::among(&all, &on.host).await {
             let view = around.survey.look().await;
-            sound = Some((crate::modules::etcd::cluster::survey::serving(&view), around.voters().max(1)));
+            sound = Some((crate::etcd::cluster::survey::serving(&view), around.voters().max(1)));
             break;
         }
     }
     let (fault, others) = match sound {
         Some((sound, of)) => (
-            crate::modules::etcd::cluster::survey::fault_by_quorum(sound, of),
+            crate::etcd::cluster::survey::fault_by_quorum(sound, of),
             format!("\n{sound} of {of} members answer reads through raft"),
         ),
         None => (Fault::MemberDown, String::new()),
@@ -313,7 +311,7 @@ async fn conditions(request: &PermissionRequest<'_>) -> Vec<Condition> {
 }
 
 /// Returns why a member is not healthy, if it is not.
-fn outage(answer: &Result<etcd::MemberView, String>) -> Option<String> {
+fn outage(answer: &Result<etcd_rules::MemberView, String>) -> Option<String> {
     match answer {
         Ok(member) if member.read.is_ok() && member.health == Health::Healthy => None,
         Ok(member) => Some(member.read.clone().err().unwrap_or_else(|| "it reports that it is unhealthy".to_owned())),

@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::future::join_all;
 use serde_json::Value;
 
-use super::shared_lock;
-use crate::etcd::{self, MemberEntry};
+use crate::etcd::cluster::survey::Survey;
+use crate::etcd::host::facts::{Facts, is_not_asked};
+use crate::etcd_rules::{self, MemberEntry};
 use crate::events::Fault;
-use crate::modules::etcd::cluster::survey::Survey;
-use crate::modules::etcd::host::facts::{Facts, is_not_asked};
-use crate::modules::guards::guard::PermissionRequest;
-use crate::modules::{Failure, Fleet};
+use crate::guards::guard::PermissionRequest;
+use crate::{Failure, Fleet};
+
+use super::shared_lock;
 
 /// A cluster as seen by one of its members.
 pub(super) struct Around {
@@ -151,6 +152,6 @@ pub(super) fn is_on(fleet: &dyn Fleet, host: &str, entry: &MemberEntry) -> bool 
     let address = fleet.var(host, "ansible_host");
     let names = [Some(host), address.as_ref().and_then(Value::as_str)];
     let urls = entry.peer_urls.iter().chain(&entry.client_urls);
-    let mut of_member = urls.filter_map(|url| etcd::host_of(url)).chain([entry.name.as_str()]);
+    let mut of_member = urls.filter_map(|url| etcd_rules::host_of(url)).chain([entry.name.as_str()]);
     of_member.any(|name| !name.is_empty() && names.contains(&Some(name)))
 }

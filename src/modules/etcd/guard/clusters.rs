@@ -1,14 +1,13 @@
 //! The state of all etcd clusters that have members on known hosts.
 
-use crate::etcd::Health;
-use crate::modules::Failure;
-use crate::modules::etcd::cluster::survey::{Look, is_lost};
-use crate::modules::etcd::host::facts::is_not_asked;
-use crate::modules::guards::guard::{Cluster, Member, OnHost, PermissionRequest};
+use crate::Failure;
+use crate::etcd::cluster::survey::{Look, is_lost};
+use crate::etcd::host::facts::is_not_asked;
+use crate::etcd_rules::{Health, Rank};
+use crate::guards::guard::{Cluster, Member, OnHost, PermissionRequest};
 
 use super::around::{Around, OfHosts};
 use super::verdict::permission_reason;
-use crate::etcd::Rank;
 
 /// Returns the clusters with the state of each member.
 pub(super) async fn clusters(request: &PermissionRequest<'_>) -> Vec<Cluster> {

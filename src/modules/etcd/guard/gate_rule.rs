@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::modules::Fleet;
-use crate::modules::etcd::host::facts::Facts;
+use crate::Fleet;
+use crate::etcd::host::facts::Facts;
 use crate::remote::GateRule;
 
 /// A member closes its connections within seconds of its stop, also if it hands the leadership over first.

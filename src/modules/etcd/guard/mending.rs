@@ -1,14 +1,15 @@
 //! Gives a broken member its turn before all others.
 
-use super::verdict;
+use crate::etcd::cluster::at_work;
+use crate::etcd::cluster::broken::{Broken, Mending, Trouble};
+use crate::etcd::cluster::survey::{Look, Survey, may_stop_from_now, survey};
+use crate::etcd::host::unit::unit_on;
 use crate::events::Fault;
-use crate::modules::etcd::cluster::at_work;
-use crate::modules::etcd::cluster::broken::{Broken, Mending, Trouble};
-use crate::modules::etcd::cluster::survey::{Look, Survey, may_stop_from_now, survey};
-use crate::modules::etcd::host::unit::unit_on;
-use crate::modules::guards::guard::waits::unless_stopped;
-use crate::modules::guards::guard::{Ask, Choice, OnHost};
-use crate::modules::{Failure, Fleet};
+use crate::guards::guard::waits::unless_stopped;
+use crate::guards::guard::{Ask, Choice, OnHost};
+use crate::{Failure, Fleet};
+
+use super::verdict;
 
 /// The modules of etcd that a play may have if it is to mend a member. The others need a healthy cluster.
 const CAN_MEND: [&str; 3] = ["etcd_restart", "etcd_facts", "etcd_health"];

@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::Mutex;
 
+use crate::etcd::client::Client;
+use crate::etcd::client::lock::KEY;
 use crate::events::{Fault, Kind};
-use crate::modules::etcd::client::Client;
-use crate::modules::etcd::client::lock::KEY;
-use crate::modules::guards::guard::waits::unless_stopped;
-use crate::modules::guards::guard::{PermissionRequest, partial};
-use crate::modules::{Failure, Fleet};
+use crate::guards::guard::waits::unless_stopped;
+use crate::guards::guard::{PermissionRequest, partial};
+use crate::{Failure, Fleet};
 
 /// How long to wait for other runs, each of which may reboot a host.
 const LONGEST: Duration = Duration::from_secs(3600);

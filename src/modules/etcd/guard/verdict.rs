@@ -1,6 +1,6 @@
 //! The guard's answer about one member, with the numbers behind it.
 
-use crate::etcd::{self, ClusterView, Rank};
+use crate::etcd_rules::{self, ClusterView, Rank};
 use crate::events::{Verdict, remaining};
 
 /// Returns the verdict on the host's member. It has no numbers if the size of the cluster is unknown.
@@ -10,7 +10,12 @@ pub(super) fn of(view: &ClusterView, host: &str, may: bool, reason: String) -> V
         // No member answers. A single host may be all that the run knows of a larger cluster.
         None => Some(view.hosts.len()).filter(|hosts| may && *hosts > 1),
     };
-    Verdict { may, reason, left: voters.map(|_| view.voters_serving_without(host)), quorum: voters.map(etcd::quorum) }
+    Verdict {
+        may,
+        reason,
+        left: voters.map(|_| view.voters_serving_without(host)),
+        quorum: voters.map(etcd_rules::quorum),
+    }
 }
 
 /// Returns why a member of a healthy cluster may stop.
@@ -19,14 +24,14 @@ pub(super) fn permission_reason(view: &ClusterView, host: &str, rank: Rank) -> S
     let leads = rank == Rank::Leader
         || view.hosts.get(host).is_some_and(|told| told.as_ref().is_ok_and(|m| m.leader == Some(m.id)));
     let role = if leads { "the leader" } else { "a follower" };
-    let remaining = remaining(voters.saturating_sub(1), etcd::quorum(voters));
+    let remaining = remaining(voters.saturating_sub(1), etcd_rules::quorum(voters));
     format!("{role}; {voters} of {voters} healthy, {remaining}")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::etcd::{MemberEntry, MemberView};
+    use crate::etcd_rules::{MemberEntry, MemberView};
 
     /// Returns `left` and `quorum` for the member on h1.
     fn numbers(size: u64, learners: &[u64], down: &[u64]) -> Option<(usize, usize)> {

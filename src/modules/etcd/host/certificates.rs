@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use serde::Serialize;
 
-use crate::etcd::{self, Certificate, Term};
-use crate::modules::{Failure, refused};
+use crate::etcd_rules::{self, Certificate, Term};
 use crate::remote::{Content, Probe, RemotePath};
+use crate::{Failure, refused};
 
 use super::facts::{Facts, PEM_CAP};
 
@@ -39,8 +39,8 @@ pub(crate) async fn hold(
     for (path, options) in files {
         let option = options.first().copied().unwrap_or_default();
         let pem = probe.read(&path, PEM_CAP).await.map_err(|error| refused(probe.name(), error))?;
-        let found =
-            etcd::certificates(&pem).map_err(|fault| refused(probe.name(), format!("{option}: {path}: {fault}")))?;
+        let found = etcd_rules::certificates(&pem)
+            .map_err(|fault| refused(probe.name(), format!("{option}: {path}: {fault}")))?;
         let judged = judge(option, &found, there).and_then(|_| judge(option, &found, now));
         let judged = judged.map_err(|what| {
             let next = "replace it with a valid one (etcd 3.2 and later read it without a restart), then run again";
@@ -130,7 +130,7 @@ fn end_of(file: String, options: Vec<&'static str>, content: &Content) -> Ends {
         problem: Some(problem),
     };
     let Content::Bytes(pem) = content else { return unknown("there is no such file".to_owned()) };
-    let found = match etcd::certificates(pem) {
+    let found = match etcd_rules::certificates(pem) {
         Ok(found) => found,
         Err(fault) => return unknown(fault.to_string()),
     };

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::modules::{Failure, refused};
 use crate::remote::{Content, Probe, RemotePath, UnitState, environment_of, with_variables};
+use crate::{Failure, refused};
 
 use super::seen::Seen;
 

@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use super::seen::Seen;
 use super::wanted::Wanted;
-use crate::etcd::{Becomes, Flags, Key, Shape, is_switch};
+use crate::etcd_rules::{Becomes, Flags, Key, Shape, is_switch};
 use crate::inventory::{Entry, Node, NodeValue, Source, from_yaml};
-use crate::modules::{Failure, refused};
 use crate::remote::{Patch, Probe, RemotePath, longer, patched};
+use crate::{Failure, refused};
 
 /// The sections of the file, with the prefix that their keys have as flags (etcd v3.7.3 server/embed/config.go, `securityConfig`, read 2026-11-27).
 const SECTIONS: [(&str, &str); 2] = [("client-transport-security", ""), ("peer-transport-security", "peer-")];

@@ -1,9 +1,9 @@
 //! Finds the member's data and log, and the member that wrote them, with one query to the host before each look at the cluster.
 
-use crate::etcd::{Flags, WalIdentity, identity};
+use crate::etcd_rules::{Flags, WalIdentity, identity};
 use crate::events::Fault;
-use crate::modules::{Failure, refused};
 use crate::remote::{Probe, RemotePath};
+use crate::{Failure, refused};
 
 /// A member's data on its host.
 #[derive(Clone)]

@@ -8,8 +8,8 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use secrecy::SecretString;
 
-use crate::etcd::{self, ClusterVersion, Flags, Side};
-use crate::modules::{Failure, Fleet, refused};
+use crate::etcd_rules::{self, ClusterVersion, Flags, Side};
+use crate::{Failure, Fleet, refused};
 
 use crate::remote::{Probe, Process, RemotePath, Tls, Transaction, UnitState};
 
@@ -20,9 +20,9 @@ use super::launch::{Launch, RunningUnit};
 use super::program::Running;
 use super::seen::Seen;
 use super::unit::{unit_name, unit_on, with_etcd};
-use crate::modules::etcd::client::certificate::ClientCertificate;
-use crate::modules::etcd::client::login::Login;
-use crate::modules::etcd::client::{Client, ClientTls, names};
+use crate::etcd::client::certificate::ClientCertificate;
+use crate::etcd::client::login::Login;
+use crate::etcd::client::{Client, ClientTls, names};
 
 use view::not_asked;
 pub(crate) use view::{PATIENCE, PAUSE, is_misled, is_not_asked};
@@ -194,7 +194,7 @@ impl Facts {
         let cert = cert.ok_or_else(|| refused(host, "the member uses TLS, but its options name no certificate"))?;
         let mut server_pem = read(cert).await?;
         // Without an authority that vouches for it, the member is recognised by its certificate. Until it has read a new one, it shows the one before.
-        if ca.is_none() || etcd::certificates(&server_pem).is_ok_and(|found| found.iter().any(is_old_form)) {
+        if ca.is_none() || etcd_rules::certificates(&server_pem).is_ok_and(|found| found.iter().any(is_old_form)) {
             server_pem.push(b'\n');
             let before = format!("{cert}.{REPLACED}");
             server_pem.extend(Self::pem(probe, host, process, &before).await.unwrap_or_default());
@@ -323,7 +323,7 @@ impl Facts {
 }
 
 /// Whether today's checks refuse the certificate for its form, whoever signed it.
-fn is_old_form(certificate: &etcd::Certificate) -> bool {
+fn is_old_form(certificate: &etcd_rules::Certificate) -> bool {
     !certificate.alt_names || certificate.sha1
 }
 

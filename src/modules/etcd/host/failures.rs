@@ -3,7 +3,7 @@
 use parking_lot::Mutex;
 
 use crate::events::Cause;
-use crate::modules::{Failure, Fleet};
+use crate::{Failure, Fleet};
 
 /// Adds lines at the end of a failure's message.
 pub(crate) fn followed_by(failure: Failure, lines: &str) -> Failure {
@@ -57,7 +57,7 @@ pub(crate) fn is_not_running(fleet: &dyn Fleet, failure: &Failure) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::modules::refused;
+    use crate::refused;
 
     #[test]
     fn combined_failures_keep_their_order_and_the_first_next_step() {

@@ -2,7 +2,7 @@
 
 use semver::Version;
 
-use crate::modules::Failure;
+use crate::Failure;
 use crate::remote::{Attributes, Probe, RemotePath, Stat, Swap};
 
 use super::facts::Facts;

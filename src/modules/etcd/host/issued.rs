@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use jiff::Timestamp;
 use parking_lot::Mutex;
 
-use crate::etcd::{self, Certificate, Term};
+use crate::etcd_rules::{self, Certificate, Term};
 use crate::events::{Fault, Kind};
-use crate::modules::{Call, Failure};
 use crate::remote::Tls;
+use crate::{Call, Failure};
 
 mod sign;
 
@@ -62,7 +62,7 @@ fn wrong(path: &Path, what: impl std::fmt::Display) -> Failure {
 pub(crate) async fn authority(folder: &Path, of_peers: bool) -> Result<String, Failure> {
     let names = [of_peers.then(|| "peer-ca.crt".to_owned()), Some("ca.crt".to_owned())];
     let (path, text) = first(folder, &names.into_iter().flatten().collect::<Vec<_>>()).await?;
-    let found = etcd::certificates(text.as_bytes()).map_err(|fault| wrong(&path, fault))?;
+    let found = etcd_rules::certificates(text.as_bytes()).map_err(|fault| wrong(&path, fault))?;
     for one in &found {
         is_valid(one).map_err(|what| wrong(&path, what))?;
     }
@@ -154,7 +154,7 @@ impl Issued {
     }
 
     fn of(path: PathBuf, certificate: String, key: String) -> Result<Self, Failure> {
-        let chain = etcd::certificates(certificate.as_bytes()).map_err(|fault| wrong(&path, fault))?;
+        let chain = etcd_rules::certificates(certificate.as_bytes()).map_err(|fault| wrong(&path, fault))?;
         let own = chain.into_iter().next().ok_or_else(|| wrong(&path, "the file contains no certificate"))?;
         is_valid(&own).map_err(|what| wrong(&path, what))?;
         if !Tls::is_pair(certificate.as_bytes(), key.as_bytes()) {
@@ -168,7 +168,7 @@ impl Issued {
     /// # Errors
     /// The first one that it does not name.
     pub(crate) fn names_hosts_of<'u>(&self, option: &str, urls: impl Iterator<Item = &'u str>) -> Result<(), Failure> {
-        for address in urls.filter_map(etcd::host_of) {
+        for address in urls.filter_map(etcd_rules::host_of) {
             if !self.own.is_for(address) {
                 let what = format!("it is not valid for {address}, the address in `{option}`");
                 return Err(wrong(&self.path, what));

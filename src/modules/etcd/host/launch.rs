@@ -6,8 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::modules::{Failure, refused};
 use crate::remote::{Content, Probe, Process, RemotePath, UnitState, variables_in};
+use crate::{Failure, refused};
 
 use super::command::{VARIABLES, next_command};
 use super::seen::Seen;

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use semver::Version;
 
-use crate::etcd::{FlagFault, Flags, Rules};
-use crate::modules::{Failure, refused};
+use crate::etcd_rules::{FlagFault, Flags, Rules};
 use crate::remote::{Probe, RemotePath, UnitState};
+use crate::{Failure, refused};
 
 use super::command::{VARIABLES, next_command};
 use super::config_file;

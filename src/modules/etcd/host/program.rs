@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use parking_lot::Mutex;
 use semver::Version;
 
-use crate::etcd;
+use crate::etcd_rules;
 use crate::events::Fault;
-use crate::modules::{Failure, Fleet, refused};
 use crate::remote::{Probe, Process, RemotePath, UnitState};
+use crate::{Failure, Fleet, refused};
 
 use super::launch::Launch;
 
@@ -79,11 +79,11 @@ printf '%s\0%s\0%s' "$kind" "$pid" "$path"
 
 /// Returns the version that a program of etcd prints. `arch` is the machine that the unit names for it: without it, some releases exit first.
 pub(crate) async fn version_of(probe: &Probe, program: &str, arch: Option<&str>) -> Result<Version, Failure> {
-    let arch = arch.map(|arch| format!("{}={arch}", etcd::UNSUPPORTED_ARCH));
+    let arch = arch.map(|arch| format!("{}={arch}", etcd_rules::UNSUPPORTED_ARCH));
     let named = arch.as_deref().map(|arch| ["env", arch]);
     let argv: Vec<&str> = named.iter().flatten().copied().chain([program, "--version"]).collect();
     let said = probe.run(&argv).await?;
-    etcd::from_binary_output(&said.stdout).map_err(|e| refused(probe.name(), format!("{program}: {e}")))
+    etcd_rules::from_binary_output(&said.stdout).map_err(|e| refused(probe.name(), format!("{program}: {e}")))
 }
 
 /// The programs of processes that are etcd itself, by host and process.

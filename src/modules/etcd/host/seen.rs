@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::modules::{Failure, refused};
+use crate::etcd::release::sha256;
 use crate::remote::{Content, Judged, Probe, RemoteError, RemotePath};
+use crate::{Failure, refused};
 
 use super::wanted::{CAP, Wanted};
-use crate::modules::etcd::release::sha256;
 
 /// The content of each file when it was first read: what is judged and what is compared later are the same bytes.
 #[derive(Clone, Default)]

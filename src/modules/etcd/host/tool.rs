@@ -2,14 +2,14 @@
 
 use semver::Version;
 
-use crate::etcd::{from_tool_output, since};
+use crate::etcd::release::{self, Binary, Origin};
+use crate::etcd_rules::{from_tool_output, since};
 use crate::events::Fault;
-use crate::modules::{Call, Failure, refused};
 use crate::remote::{Attributes, Change, Probe, RemotePath, Swap};
+use crate::{Call, Failure, refused};
 
 use super::facts::Facts;
 use super::installed::Installed;
-use crate::modules::etcd::release::{self, Binary, Origin};
 
 /// The names of the tools, on the host and in the archive.
 const ETCDCTL: &str = "etcdctl";

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 
-use crate::modules::{Failure, Fleet};
 use crate::remote::Probe;
+use crate::{Failure, Fleet};
 
 /// File names of the etcd program, in any folder; some hosts keep several releases side by side, with the version in the name.
 pub(crate) const PROGRAMS: [&str; 2] = ["etcd", "etcd-[0-9]*"];

@@ -5,19 +5,19 @@ use std::path::Path;
 
 use semver::Version;
 
-use crate::etcd::{self, Flags, Side, since};
-use crate::modules::etcd::checks::peer_names::ALLOW;
-use crate::modules::etcd::host::issued::{Issued, Subject, authority};
-use crate::modules::{Call, Failure, refused};
+use crate::etcd::checks::peer_names::ALLOW;
+use crate::etcd::host::issued::{Issued, Subject, authority};
+use crate::etcd_rules::{self, Flags, Side, since};
+use crate::{Call, Failure, refused};
 
 use super::{File, USER};
 
 /// The folder on the host.
 const FOLDER: &str = "/etc/etcd";
 /// The authority that the member trusts.
-pub(in crate::modules::etcd) const AUTHORITY: &str = "/etc/etcd/ca.crt";
+pub(in crate::etcd) const AUTHORITY: &str = "/etc/etcd/ca.crt";
 /// The member's certificate.
-pub(in crate::modules::etcd) const CERTIFICATE: &str = "/etc/etcd/member.crt";
+pub(in crate::etcd) const CERTIFICATE: &str = "/etc/etcd/member.crt";
 
 /// The files of one host.
 pub(super) struct Certificates {
@@ -39,13 +39,14 @@ impl Certificates {
         let shared = |option: &str| {
             options.get(option).map(String::as_str).filter(|name| !name.is_empty() && !name.contains(','))
         };
-        let names = urls.filter_map(etcd::host_of).chain(here).chain(shared("peer-cert-allowed-hostname"));
+        let names = urls.filter_map(etcd_rules::host_of).chain(here).chain(shared("peer-cert-allowed-hostname"));
         let common_name = shared("peer-cert-allowed-cn").unwrap_or(call.host).to_owned();
         let subject = Subject { common_name, names: names.map(str::to_owned).collect(), is_separate: false };
         let issued = Issued::read(call, folder, None, &subject).await?;
         let found = Self { authority: authority(folder, false).await?, issued };
         found.issued.is_accepted_by(&found.authority, "members that trust ca.crt")?;
-        let variables = options.iter().map(|(name, value)| (etcd::variable_of_option(name), value.clone())).collect();
+        let variables =
+            options.iter().map(|(name, value)| (etcd_rules::variable_of_option(name), value.clone())).collect();
         if let Some(why) =
             Flags::from_process(&[], &variables).rejects(Side::Peers, found.issued.certificate.as_bytes())
         {

@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use serde_json::{Map, Value};
 
+use crate::etcd::cluster::peers;
+use crate::{Call, etcd_rules};
+
 use super::Roll;
 use super::look::Look;
-use crate::etcd;
-use crate::modules::Call;
-use crate::modules::etcd::cluster::peers;
 
 /// How old a look may be when the member's turn begins. Between the two are the rest of the calm and the guard's question.
 const FRESH: Duration = Duration::from_secs(10);
@@ -80,6 +80,6 @@ impl Roll<'_> {
                 && matches!(self.seen.hosts.get(host), Some(Ok(member)) if member.version.server != self.to)
         };
         let remaining: Vec<String> = self.call.fleet.hosts().into_iter().filter(waits).collect();
-        etcd::next(&self.seen, &remaining).map(|(host, _)| host.to_owned())
+        etcd_rules::next(&self.seen, &remaining).map(|(host, _)| host.to_owned())
     }
 }

@@ -2,21 +2,21 @@
 
 use std::time::{Duration, Instant};
 
-use crate::etcd::{ClusterVersion, ClusterView, WayBack, is_to_blame, may_stop, refuses_risen};
+use crate::etcd::cluster::survey::{fault_by_quorum, fault_of, is_lost, serving};
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::failures::followed_by;
+use crate::etcd::host::installed::running;
+use crate::etcd::host::next_start::{is_read, next_start, see};
+use crate::etcd::host::tool::Tool;
+use crate::etcd::start::often;
+use crate::etcd_rules::{ClusterVersion, ClusterView, WayBack, is_to_blame, may_stop, refuses_risen};
 use crate::events::{Fault, Kind};
-use crate::modules::{Failure, Outcome, refused};
 use crate::remote::{Receipt, Swap, TakeBack, Transaction, TransactionEnd};
+use crate::{Failure, Outcome, refused};
 
 use super::transaction::ExpectedFiles;
 use super::watch::{self, Watched};
 use super::{Roll, outcome};
-use crate::modules::etcd::cluster::survey::{fault_by_quorum, fault_of, is_lost, serving};
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::failures::followed_by;
-use crate::modules::etcd::host::installed::running;
-use crate::modules::etcd::host::next_start::{is_read, next_start, see};
-use crate::modules::etcd::host::tool::Tool;
-use crate::modules::etcd::start::often;
 
 /// How long a member on its old binary may take to be healthy again before it is reported as down: two elections and a margin.
 const SOUND: Duration = Duration::from_secs(20);

@@ -4,27 +4,25 @@ use std::time::Duration;
 
 use semver::Version;
 
-use crate::etcd::{ClusterView, Flags, MemberView};
-use crate::modules::{Call, Failure, refused};
+use crate::etcd::checks::{companions, v2_entries};
+use crate::etcd::cluster::at_work;
+use crate::etcd::cluster::peers::{self, Sent};
+use crate::etcd::cluster::survey::{Survey, survey};
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::installed::Installed;
+use crate::etcd::host::next_start::{is_read, next_start, see};
+use crate::etcd::host::tool::Tool;
+use crate::etcd::ready::then_argument;
+use crate::etcd::release::Binary;
+use crate::etcd::start::files::Files;
+use crate::etcd::start::rewriting::Hop;
+use crate::etcd::start::{often, others};
+use crate::etcd::{preflight, stage};
+use crate::etcd_rules::{ClusterView, Flags, MemberView};
 use crate::remote::Change;
+use crate::{Call, Failure, refused};
 
 use super::{Roll, Times, transaction_name};
-use crate::modules::etcd::checks::{companions, v2_entries};
-use crate::modules::etcd::cluster::at_work;
-use crate::modules::etcd::cluster::peers::{self, Sent};
-use crate::modules::etcd::cluster::survey::{Survey, survey};
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::installed::Installed;
-use crate::modules::etcd::host::next_start::{is_read, next_start, see};
-use crate::modules::etcd::host::tool::Tool;
-use crate::modules::etcd::preflight;
-use crate::modules::etcd::ready::then_argument;
-use crate::modules::etcd::release::Binary;
-use crate::modules::etcd::stage;
-use crate::modules::etcd::start::files::Files;
-use crate::modules::etcd::start::often;
-use crate::modules::etcd::start::others;
-use crate::modules::etcd::start::rewriting::Hop;
 
 /// A member, its host and its cluster, as they are before its turn.
 pub(super) struct Look {
@@ -48,7 +46,7 @@ pub(super) struct Look {
 impl Look {
     /// Looks at the member, and refuses if its next start would not be what runs.
     pub(super) async fn at(call: &Call<'_>, to: &Version) -> Result<Self, Failure> {
-        let unit = crate::modules::etcd::unit_of(call);
+        let unit = crate::etcd::unit_of(call);
         at_work::wait(call, unit).await?;
         let facts = Facts::gather(call.fleet, &call.probe, unit).await?;
         facts.may_be_replaced()?;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use parking_lot::Mutex;
 use semver::Version;
 
-use crate::modules::Call;
+use crate::Call;
 
 /// The names already used in a run.
 #[derive(Default)]

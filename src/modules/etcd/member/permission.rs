@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::modules::Failure;
+use crate::Failure;
 use crate::remote::Transaction;
 
 use super::Roll;

@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
+use crate::contract::row::{Argument, Shape};
+use crate::etcd::host::facts::Facts;
 use crate::events::{Fault, Kind};
-use crate::modules::contract::row::{Argument, Shape};
-use crate::modules::{Call, Failure};
 use crate::remote::{Probe, UnitState};
-
-use crate::modules::etcd::host::facts::Facts;
+use crate::{Call, Failure};
 
 /// The shortest limit for a program to serve on its own host. From 2.0 to 2.1 on small data takes 0.3 s in the lab; replaying a long log on a slow
 /// disk takes tens of seconds. If a binary never serves, the member is down for this long.

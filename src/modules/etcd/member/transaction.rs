@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use semver::Version;
 
-use crate::etcd::{self, WayBack};
-use crate::modules::etcd::host::command::VARIABLES;
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::tool::Tool;
-use crate::modules::etcd::release;
-use crate::modules::{Failure, refused};
+use crate::etcd::host::command::VARIABLES;
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::tool::Tool;
+use crate::etcd::release;
+use crate::etcd_rules::{self, WayBack};
 use crate::remote::{Judged, ReadAs, Serve, Swap, TakeBack, Transaction};
+use crate::{Failure, refused};
 
 use super::{Roll, permission};
 
@@ -100,7 +100,7 @@ impl Roll<'_> {
             return alone(&self.from);
         }
         let others = self.seen.hosts.iter().filter(|(host, _)| host.as_str() != self.host());
-        let old = |told: &Result<etcd::MemberView, String>| {
+        let old = |told: &Result<etcd_rules::MemberView, String>| {
             told.as_ref()
                 .is_ok_and(|m| (m.version.server.major, m.version.server.minor) < (self.to.major, self.to.minor))
         };
@@ -129,7 +129,7 @@ impl Roll<'_> {
 /// The rollback of the only member: a program that never served has not raised the cluster version. Once one has served, the old binary must itself
 /// refuse to start.
 fn alone(old: &Version) -> TakeBack {
-    if etcd::refuses_risen(old) { TakeBack::Open } else { TakeBack::Closed }
+    if etcd_rules::refuses_risen(old) { TakeBack::Open } else { TakeBack::Closed }
 }
 
 /// How the host itself checks that its member serves.

@@ -5,17 +5,17 @@ use std::time::{Duration, Instant};
 use semver::Version;
 use tokio::sync::Notify;
 
-use crate::etcd::{self, Api, CatchUp, ClusterView, Lag, NotNow};
+use crate::etcd::cluster::survey::Survey;
+use crate::etcd::host::failures::followed_by;
+use crate::etcd::host::installed::running;
+use crate::etcd_rules::{self, Api, CatchUp, ClusterView, Lag, NotNow};
 use crate::events::{Fault, Kind, Phase};
-use crate::modules::{Call, Failure};
 use crate::remote::{LogLine, Probe, Receipt, RemoteError, Transaction, TransactionEnd, TransactionState};
 use crate::transport::ExecError;
+use crate::{Call, Failure};
 
 use super::Roll;
 use super::permission::Permission;
-use crate::modules::etcd::cluster::survey::Survey;
-use crate::modules::etcd::host::failures::followed_by;
-use crate::modules::etcd::host::installed::running;
 
 /// The pause between two looks. A member's turn has four steps that end between two of them.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -102,7 +102,7 @@ pub(crate) async fn at_end(wait: &mut CatchUp, survey: &Survey, view: &ClusterVi
     let host = wait.host();
     let facts = survey.facts.get(wait.host());
     match (view.hosts.get(host), facts) {
-        (Some(Ok(member)), Some(Ok(facts))) if etcd::api(&member.version) == Api::V2 => {
+        (Some(Ok(member)), Some(Ok(facts))) if etcd_rules::api(&member.version) == Api::V2 => {
             wait.healthy(facts.client.health().await.map_err(|error| error.to_string()))
         }
         _ => Ok(()),

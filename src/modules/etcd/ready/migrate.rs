@@ -2,12 +2,11 @@
 
 use std::collections::HashMap;
 
+use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::etcd::{self, Copied, Copy, Removed, V2Key, V2Store};
-use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
-
-use crate::modules::etcd::client::{Client, ClientError};
+use crate::etcd::client::{Client, ClientError};
+use crate::etcd_rules::{self, Copied, Copy, Removed, V2Key, V2Store};
 
 /// The number of keys processed at a time: each takes four requests through one session.
 const AT_ONCE: usize = 8;
@@ -48,7 +47,7 @@ impl<'c> Migration<'c> {
             if !taken.is_empty() {
                 let count = taken.len();
                 let of = keys.len();
-                let names = etcd::first_names(taken.iter().copied());
+                let names = etcd_rules::first_names(taken.iter().copied());
                 return Err(format!(
                     "the v3 store has other values under {count} of {of} names of the v2 store ({names}): move or delete the keys of one store first; nothing was moved"
                 ));
@@ -66,7 +65,7 @@ impl<'c> Migration<'c> {
         if left.is_empty() {
             return Ok(moved);
         }
-        let names = etcd::first_names(left.iter().map(|key| key.key.as_str()));
+        let names = etcd_rules::first_names(left.iter().map(|key| key.key.as_str()));
         Err(format!(
             "the v2 store has keys again ({names}): a client still writes to it; move that client to the v3 API first; \
              {moved} keys were moved and compared"
@@ -90,8 +89,9 @@ impl<'c> Migration<'c> {
 
     async fn read(&self, key: &V2Key) -> Result<Copy, String> {
         let failed = |error: ClientError| format!("{}: {error}", key.key);
-        let answer = self.client.question(self.prefix, "kv/range", &etcd::copy_read(key)).await.map_err(failed)?;
-        etcd::copy_found(key, answer.status, &answer.body).map_err(|error| failed(error.into()))
+        let answer =
+            self.client.question(self.prefix, "kv/range", &etcd_rules::copy_read(key)).await.map_err(failed)?;
+        etcd_rules::copy_found(key, answer.status, &answer.body).map_err(|error| failed(error.into()))
     }
 
     async fn copy(&self, key: &V2Key) -> Result<(), String> {
@@ -102,9 +102,9 @@ impl<'c> Migration<'c> {
         };
         // The key was changed in the v2 store since an earlier round copied it here.
         let before = self.put().get(&key.key).cloned();
-        let body = etcd::copy_of(key, lease, before.as_deref());
+        let body = etcd_rules::copy_of(key, lease, before.as_deref());
         let answer = self.client.call(self.prefix, "kv/txn", &body).await.map_err(failed)?;
-        match etcd::copied(key, answer.status, &answer.body).map_err(|error| failed(error.into()))? {
+        match etcd_rules::copied(key, answer.status, &answer.body).map_err(|error| failed(error.into()))? {
             Copied::Other => {
                 return Err(format!(
                     "{}: the v3 store has received another value in the meantime; the key was left in the v2 store",

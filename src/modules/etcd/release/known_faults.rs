@@ -2,7 +2,7 @@
 
 use semver::Version;
 
-use crate::etcd::{Rules, minor_of};
+use crate::etcd_rules::{Rules, minor_of};
 
 /// Returns the warnings about a target release: faults that its later patches fix, and the end of its support.
 pub(crate) fn known_faults(rules: &Rules, to: &Version) -> Option<String> {

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use crate::etcd::{Rules, RulesFault};
+use crate::contract::row::{Argument, Shape};
+use crate::etcd_rules::{Rules, RulesFault};
 use crate::events::Fault;
 use crate::inventory::{Node, Problem};
-use crate::modules::contract::row::{Argument, Shape};
-use crate::modules::writing::local::find_from_here;
-use crate::modules::{Call, Failure};
+use crate::writing::local::find_from_here;
+use crate::{Call, Failure};
 
 /// The argument `rules`.
 pub(crate) const RULES: Argument =

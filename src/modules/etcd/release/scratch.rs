@@ -1,6 +1,6 @@
 //! The folders for copies of a member's data on its host, until the copies are transferred.
 
-use crate::modules::Call;
+use crate::Call;
 use crate::remote::RemotePath;
 
 /// Where copies are made on the host until they are transferred: never inside the data directory, and only root can read it.

@@ -9,9 +9,10 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use semver::Version;
 
-use super::{Binary, Broken, MOST, hex, input, pour};
+use crate::Failure;
 use crate::events::Fault;
-use crate::modules::Failure;
+
+use super::{Binary, Broken, MOST, hex, input, pour};
 
 /// The programs that releases contain; older ones lack the last.
 const PROGRAMS: [&str; 3] = ["etcd", "etcdctl", "etcdutl"];
@@ -25,7 +26,7 @@ type Programs = BTreeMap<&'static str, Binary>;
 /// The archives that the run has already unpacked. A rolling play needs the same programs at every task of every host, and hashing and inflating the 27
 /// MB of 3.6.16 takes 0.4 s of a processor each time (2026-12-22). The copies lie in the run's own folder, which no other user can write to.
 #[derive(Debug, Default)]
-pub(in crate::modules::etcd) struct Unpacked(Mutex<BTreeMap<Archive, Arc<Mutex<Option<Programs>>>>>);
+pub(in crate::etcd) struct Unpacked(Mutex<BTreeMap<Archive, Arc<Mutex<Option<Programs>>>>>);
 
 impl Unpacked {
     /// Returns the program `name` of an archive, which `unpack` unpacks once; concurrent callers wait for the result. A failure is not kept, so the next

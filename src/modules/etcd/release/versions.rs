@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use semver::Version;
 
+use crate::contract::arguments::is_template;
 use crate::events::Fault;
 use crate::inventory::{Node, NodeValue, Problem};
-use crate::modules::contract::arguments::is_template;
-use crate::modules::{Call, Failure};
+use crate::{Call, Failure};
 
 /// Returns the version under that name before any host is contacted, or what is wrong with it; `None` if it is not given, or not known yet.
 pub(crate) fn on_paper(args: &Node, name: &str) -> Option<Result<Version, Problem>> {

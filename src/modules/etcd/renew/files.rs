@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::etcd::{self, Certificate, Flags, Side, Term};
-use crate::modules::etcd::host::certificates::path_of;
-use crate::modules::etcd::host::facts::{Facts, PEM_CAP};
-use crate::modules::etcd::host::issued::{Issued, Subject, authority};
-use crate::modules::{Call, Failure, refused};
+use crate::etcd::host::certificates::path_of;
+use crate::etcd::host::facts::{Facts, PEM_CAP};
+use crate::etcd::host::issued::{Issued, Subject, authority};
+use crate::etcd_rules::{self, Certificate, Flags, Side, Term};
 use crate::remote::{Content, Probe, RemotePath, Tls};
+use crate::{Call, Failure, refused};
 
 /// Options that name a certificate and its key, with the part of the file's name on the control machine that stands for this usage, and the option
 /// with the URLs for which the certificate must be valid.
@@ -85,7 +85,7 @@ impl Slot {
     /// Returns the certificates in the file now.
     fn certificates(&self) -> Vec<Certificate> {
         match &self.now {
-            Content::Bytes(pem) => etcd::certificates(pem).unwrap_or_default(),
+            Content::Bytes(pem) => etcd_rules::certificates(pem).unwrap_or_default(),
             Content::None | Content::Other => Vec::new(),
         }
     }
@@ -195,7 +195,8 @@ fn subject(host: &str, old: Option<&Certificate>, flags: &Flags) -> Subject {
     // One certificate may serve clients and peers.
     let options = PAIRS.iter().filter_map(|(.., urls)| *urls);
     let urls: Vec<String> = options.flat_map(|option| addresses(flags, option)).collect();
-    let mut names: BTreeSet<String> = urls.iter().filter_map(|url| etcd::host_of(url)).map(str::to_owned).collect();
+    let mut names: BTreeSet<String> =
+        urls.iter().filter_map(|url| etcd_rules::host_of(url)).map(str::to_owned).collect();
     names.extend(old.iter().flat_map(|old| old.names.iter().cloned()));
     names.extend(old.iter().flat_map(|old| old.addresses.iter().map(ToString::to_string)));
     // A certificate without a common name gets none: with authentication on, the gateway would reject it.

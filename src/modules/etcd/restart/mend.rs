@@ -5,23 +5,23 @@ use std::time::Duration;
 use semver::Version;
 use serde_json::{Value, json};
 
-use crate::etcd::{self, Flags, Rules};
+use crate::etcd::cluster::broken::{Broken, Mending, Trouble};
+use crate::etcd::cluster::survey::{Survey, survey};
+use crate::etcd::guard::back;
+use crate::etcd::host::command::next_command;
+use crate::etcd::host::config_file;
+use crate::etcd::host::data::Data;
+use crate::etcd::host::next_start::is_read;
+use crate::etcd::host::program::version_of;
+use crate::etcd::host::seen::Seen;
+use crate::etcd::host::unit::unit_on;
+use crate::etcd::member::outcome;
+use crate::etcd::preflight::by_order;
+use crate::etcd_rules::{self, Flags, Rules};
 use crate::events::{Fault, Kind};
-use crate::modules::etcd::cluster::broken::{Broken, Mending, Trouble};
-use crate::modules::etcd::cluster::survey::{Survey, survey};
-use crate::modules::etcd::guard::back;
-use crate::modules::etcd::host::command::next_command;
-use crate::modules::etcd::host::config_file;
-use crate::modules::etcd::host::data::Data;
-use crate::modules::etcd::host::next_start::is_read;
-use crate::modules::etcd::host::program::version_of;
-use crate::modules::etcd::host::seen::Seen;
-use crate::modules::etcd::host::unit::unit_on;
-use crate::modules::etcd::member::outcome;
-use crate::modules::etcd::preflight::by_order;
-use crate::modules::guards::guard::{After, OnHost, PermissionRequest};
-use crate::modules::{Call, Failure, Outcome, refused};
+use crate::guards::guard::{After, OnHost, PermissionRequest};
 use crate::remote::UnitAction;
+use crate::{Call, Failure, Outcome, refused};
 
 /// Restarts the member if it is broken; in the phase `check`, only checks its next start. Returns `None` for any other member.
 pub(super) async fn if_broken(call: &Call<'_>, unit: &str) -> Result<Option<Outcome>, Failure> {
@@ -117,8 +117,9 @@ async fn same_member(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<Out
         }
         versions.extend(runs.ok().map(|runs| runs.server));
     }
-    if let Some(other) =
-        versions.first().filter(|_| !versions.iter().any(|runs| etcd::minor_of(runs) == etcd::minor_of(&version)))
+    if let Some(other) = versions
+        .first()
+        .filter(|_| !versions.iter().any(|runs| etcd_rules::minor_of(runs) == etcd_rules::minor_of(&version)))
     {
         let what = format!("{program} is {version}, but the other members run {other}");
         let next = format!(
@@ -143,7 +144,7 @@ async fn wait(call: &Call<'_>, unit: &str, survey: &Survey) -> Result<(), Failur
         running += usize::from(answers || started.contains(host));
         known.push(OnHost { host: host.clone(), units: vec![unit] });
     }
-    if running < etcd::quorum(known.len()) {
+    if running < etcd_rules::quorum(known.len()) {
         return (call.say)(Kind::Warning {
             text: format!("{}: the member can serve only when more members have been started", call.host),
         });

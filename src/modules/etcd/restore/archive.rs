@@ -7,16 +7,14 @@ use std::path::{Component, Path, PathBuf};
 use semver::Version;
 use sha2::{Digest as _, Sha256};
 
-use crate::etcd::V2Store;
+use crate::etcd::backup::database::Database;
+use crate::etcd::backup::proof::Proof;
+use crate::etcd::backup::{MANIFEST, Manifest, snapshot, store, v2_backup};
+use crate::etcd::release::{digest, hex};
+use crate::etcd_rules::V2Store;
 use crate::events::Fault;
-use crate::modules::writing::local::find_from_here;
-use crate::modules::{Call, Failure};
-
-use crate::modules::etcd::backup::database::Database;
-use crate::modules::etcd::backup::proof::Proof;
-use crate::modules::etcd::backup::{MANIFEST, Manifest};
-use crate::modules::etcd::backup::{snapshot, store, v2_backup};
-use crate::modules::etcd::release::{digest, hex};
+use crate::writing::local::find_from_here;
+use crate::{Call, Failure};
 
 /// A manifest has some twenty lines.
 const MANIFEST_CAP: u64 = 1024 * 1024;
@@ -241,7 +239,7 @@ fn content(tar: &Path) -> Result<u64, Failure> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::modules::etcd::backup::database::tests::snapshot;
+    use crate::etcd::backup::database::tests::snapshot;
 
     fn backup(entries: &[(&str, &[u8])]) -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();

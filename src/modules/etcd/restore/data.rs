@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use crate::etcd::checks::room;
+use crate::remote::{Attributes, Change, RemotePath, RunOptions};
+use crate::{Failure, refused};
+
 use super::stopped::{Directory, Stopped};
 use super::{Backup, Restore, failed};
-use crate::modules::etcd::checks::room;
-use crate::modules::{Failure, refused};
-use crate::remote::{Attributes, Change, RemotePath, RunOptions};
 
 /// Where the archive is stored on the host until it is unpacked; only root can read it.
 const FOLDER: &str = "/var/lib/quorate/restore";

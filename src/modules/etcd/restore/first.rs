@@ -4,16 +4,15 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use crate::etcd;
-use crate::modules::{Failure, Outcome};
+use crate::etcd::backup::proof::{self, Count};
+use crate::etcd::client::Client;
+use crate::etcd::client::login::Login;
 use crate::remote::{Change, RemotePath};
+use crate::{Failure, Outcome, etcd_rules};
 
 use super::start::FIRST_START;
 use super::stopped::{self, Stopped};
 use super::{Restore, Restored, failed, refused};
-use crate::modules::etcd::backup::proof::{self, Count};
-use crate::modules::etcd::client::Client;
-use crate::modules::etcd::client::login::Login;
 
 impl Restore<'_> {
     /// Starts the first host's member as a cluster of one.
@@ -112,7 +111,8 @@ impl Restore<'_> {
         let folder = stopped.data_dir.join("member/snap");
         loop {
             let files = self.call.probe.list(&folder).await?;
-            if files.iter().filter_map(|file| etcd::snapshot_index(&file.name)).any(|snapshot| snapshot >= index) {
+            if files.iter().filter_map(|file| etcd_rules::snapshot_index(&file.name)).any(|snapshot| snapshot >= index)
+            {
                 return Ok(());
             }
             if begun.elapsed() >= self.deadline() {

@@ -3,17 +3,17 @@
 use futures_util::future::try_join_all;
 use serde_json::json;
 
-use crate::etcd::{MemberView, initial_cluster};
+use crate::etcd::backup::proof::{self, Count};
+use crate::etcd::cluster::survey::fault_by_quorum;
+use crate::etcd::host::facts::Facts;
+use crate::etcd_rules::{MemberView, initial_cluster};
 use crate::events::Fault;
-use crate::modules::{Failure, Outcome};
 use crate::remote::Change;
+use crate::{Failure, Outcome};
 
 use super::start::FIRST_START;
 use super::stopped::Stopped;
 use super::{Restore, Restored, failed, refused};
-use crate::modules::etcd::backup::proof::{self, Count};
-use crate::modules::etcd::cluster::survey::fault_by_quorum;
-use crate::modules::etcd::host::facts::Facts;
 
 impl Restore<'_> {
     /// Joins this host's member to those of `before`, all of which this run has restored.

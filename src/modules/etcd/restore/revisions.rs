@@ -2,17 +2,17 @@
 //! reached it again. So the revisions are raised, if the release can do that, and everything before counts as compacted: then clients are notified,
 //! and read again (etcd Documentation/op-guide/recovery.md, "Restoring with revision bump").
 
-use crate::etcd::since;
 use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
 
+use crate::Failure;
+use crate::etcd::host::tool;
+use crate::etcd_rules::since;
 use crate::events::Kind;
-use crate::modules::Failure;
 
 use super::Restore;
 use super::stopped::Stopped;
-use crate::modules::etcd::host::tool;
 
 /// How far revisions are raised: more than any cluster writes between a backup and its restore.
 const RAISE: u64 = 1_000_000_000;

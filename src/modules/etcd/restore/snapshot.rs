@@ -4,16 +4,16 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use crate::etcd::{KeyCount, MemberView};
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::tool;
+use crate::etcd_rules::{KeyCount, MemberView};
 use crate::events::Fault;
-use crate::modules::{Failure, Outcome};
 use crate::remote::{Change, RemotePath, RunOptions};
+use crate::{Failure, Outcome};
 
 use super::revisions::begins_at;
 use super::stopped::{self, Stopped};
 use super::{Restore, Restored, failed, refused};
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::tool;
 
 const PAUSE: Duration = Duration::from_millis(200);
 

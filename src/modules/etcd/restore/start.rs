@@ -2,12 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use crate::modules::Failure;
+use crate::Failure;
+use crate::etcd::host::facts::Facts;
 use crate::remote::{Change, RunOptions, UnitAction};
 
 use super::stopped::Stopped;
 use super::{Restore, failed};
-use crate::modules::etcd::host::facts::Facts;
 
 /// The transient unit of a first start: it has a fixed name, so that systemd itself lets only one run.
 pub(super) const FIRST_START: &str = "quorate-restore.service";

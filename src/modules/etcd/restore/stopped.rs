@@ -5,19 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::future::join_all;
 use semver::Version;
 
-use crate::etcd::{self, Flags, Rules};
-use crate::modules::{Call, Failure, Fleet, refused};
+use crate::etcd::host::command::next_command;
+use crate::etcd::host::config_file;
+use crate::etcd::host::failures::{combined, followed_by};
+use crate::etcd::host::next_start::is_read;
+use crate::etcd::host::program::version_of;
+use crate::etcd::host::seen::Seen;
+use crate::etcd::host::unit::unit_on;
+use crate::etcd_rules::{self, Flags, Rules};
 use crate::remote::{Probe, RemotePath, UnitState};
+use crate::{Call, Failure, Fleet, refused};
 
 use super::archive::Backup;
 use super::start::FIRST_START;
-use crate::modules::etcd::host::command::next_command;
-use crate::modules::etcd::host::config_file;
-use crate::modules::etcd::host::failures::{combined, followed_by};
-use crate::modules::etcd::host::next_start::is_read;
-use crate::modules::etcd::host::program::version_of;
-use crate::modules::etcd::host::seen::Seen;
-use crate::modules::etcd::host::unit::unit_on;
 
 /// `$1` is the data directory, `$2` the log's or empty, `$3` the program. Prints both directories with links followed and what they are (two empty
 /// lines if no log is named), and each process of an etcd.
@@ -95,7 +95,7 @@ impl Stopped {
         let log = log.map(|named| directory(host, &named, found.0, found.1)).transpose()?;
         let running: Vec<&str> = lines.collect();
         Self::is_stopped(host, &unit, &state, &running)?;
-        let arch = environment.get(etcd::UNSUPPORTED_ARCH).map(String::as_str);
+        let arch = environment.get(etcd_rules::UNSUPPORTED_ARCH).map(String::as_str);
         let version = version_of(probe, program.as_str(), arch).await?;
         let stopped = Self { unit, state, argv, environment, flags, program, version, data_dir, place, log };
         stopped.known_settings(host)?;
@@ -148,7 +148,7 @@ impl Stopped {
 
     /// Whether the member will serve the v2 API.
     fn serves_v2(&self) -> bool {
-        self.flags.tells_v2().unwrap_or(!etcd::serves_v2_if_told(&self.version))
+        self.flags.tells_v2().unwrap_or(!etcd_rules::serves_v2_if_told(&self.version))
     }
 
     /// Returns the URLs at which its peers reach the member.
@@ -186,7 +186,7 @@ fn directory(
 
 /// Returns every host of the play, after checking that all are stopped and agree on the cluster's members.
 pub(super) async fn whole_cluster(call: &Call<'_>, backup: &Backup) -> Result<BTreeMap<String, Stopped>, Failure> {
-    let unit = crate::modules::etcd::unit_of(call);
+    let unit = crate::etcd::unit_of(call);
     let ask = |host: String| async move {
         let stopped = async { Stopped::gather(call.fleet, &call.fleet.probe(&host).await?, unit).await }.await;
         (host, stopped)
@@ -232,7 +232,7 @@ fn agree(all: &BTreeMap<String, Stopped>, backup: &Backup) -> Result<(), Failure
             return Err(refused(host, what));
         }
         if let Some(v2) = backup.manifest.v2.as_ref().filter(|_| !stopped.serves_v2()) {
-            let ((name, value), keys) = (etcd::ENABLE_V2, v2.keys);
+            let ((name, value), keys) = (etcd_rules::ENABLE_V2, v2.keys);
             let what = format!(
                 "the backup has {keys} keys of the v2 store, whose API {} of {} would not serve",
                 stopped.unit, stopped.version

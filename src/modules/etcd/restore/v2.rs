@@ -4,13 +4,13 @@ use std::collections::HashSet;
 
 use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
 
-use crate::etcd::{V2Key, V2Made, first_names, is_unlisted};
+use crate::Failure;
+use crate::etcd::client::{Client, ClientError};
+use crate::etcd::host::facts::Facts;
+use crate::etcd_rules::{V2Key, V2Made, first_names, is_unlisted};
 use crate::events::Kind;
-use crate::modules::Failure;
 
 use super::{Restore, failed};
-use crate::modules::etcd::client::{Client, ClientError};
-use crate::modules::etcd::host::facts::Facts;
 
 /// The number of keys in flight at a time: each is a proposal of its own.
 const AT_ONCE: usize = 16;

@@ -1,12 +1,13 @@
 //! Keeps the programs that run now beside the new ones. A member's transaction does that too if it is not done yet, but then the members are copied one
 //! after the other, and the upgrade takes as much longer.
 
-use super::{begin, join_all};
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::installed::Installed;
-use crate::modules::etcd::host::tool::Tool;
-use crate::modules::{Call, Failure};
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::installed::Installed;
+use crate::etcd::host::tool::Tool;
 use crate::remote::{Change, RemotePath};
+use crate::{Call, Failure};
+
+use super::{begin, join_all};
 
 /// Keeps the programs that the swap to the staged release will replace, and adds the new files to `kept`.
 pub(super) async fn keep(

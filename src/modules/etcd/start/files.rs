@@ -5,17 +5,16 @@ use std::path::Path;
 use serde_json::Value;
 use tokio::io::AsyncReadExt as _;
 
+use crate::contract::arguments::is_template;
+use crate::contract::row::{Argument, Shape};
+use crate::etcd::host::wanted::{CAP, Wanted};
+use crate::etcd::release::{self, sha256};
 use crate::events::{Diff, Fault};
 use crate::inventory::{Node, Problem};
-use crate::modules::contract::arguments::is_template;
-use crate::modules::contract::row::{Argument, Shape};
-use crate::modules::writing::deliver::text_diff;
-use crate::modules::writing::local;
-use crate::modules::{Call, Failure};
 use crate::remote::{Attributes, Change, ReadAs, RemotePath, Swap};
-
-use crate::modules::etcd::host::wanted::{CAP, Wanted};
-use crate::modules::etcd::release::{self, sha256};
+use crate::writing::deliver::text_diff;
+use crate::writing::local;
+use crate::{Call, Failure};
 
 /// Suffixes for the names of staged files and of kept files.
 const STAGED: &str = "quorate-staged";
@@ -60,7 +59,7 @@ pub(crate) struct Files {
 /// Checks the argument before a run, together with the source of the program.
 pub(crate) fn on_paper(args: &Node, dir: &Path) -> Vec<Problem> {
     let mut problems = release::on_paper(args, dir);
-    problems.extend(crate::modules::etcd::release::rules::on_paper(args, dir));
+    problems.extend(crate::etcd::release::rules::on_paper(args, dir));
     for item in args.get("files").and_then(Node::as_sequence).unwrap_or_default() {
         if item.as_str().is_some_and(is_template) {
             continue;

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use semver::Version;
 
-use crate::etcd::{
+use crate::etcd_rules::{
     Becomes, By, ENABLE_V2, FlagFault, Flags, Key, Rewrite, Rules, Said, Shape, option_of_variable, rewrite_from,
     serves_v2_if_told, variable_of_option,
 };
 use crate::remote::{Assignment, RemotePath, ServiceText, Specifiers, assignments_of, with_variables};
 
-use crate::modules::etcd::host::config_file::{self, KeyPlace};
+use crate::etcd::host::config_file::{self, KeyPlace};
 use edits::{Edits, NotEdited};
 use told::{name, words};
 use vendors::Settings;

@@ -1,14 +1,14 @@
 //! Makes members take snapshots more often than by default while another hop is to follow: with two files beside the unit, or a line in the
 //! configuration file. They are added with one swap of the program and removed with the next.
 
-use crate::etcd::First;
-use crate::modules::{Call, Failure, refused};
+use crate::etcd::host::config_file::{with_snapshots, without_snapshots};
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::wanted::Wanted;
+use crate::etcd_rules::First;
 use crate::remote::{Change, RemoteError, RemotePath};
+use crate::{Call, Failure, refused};
 
 use super::files::{Files, besides};
-use crate::modules::etcd::host::config_file::{with_snapshots, without_snapshots};
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::wanted::Wanted;
 
 /// The number of entries between two snapshots. etcd's own default is 10 000 to 100 000, and a cluster that is upgraded through several releases
 /// would have to be filled with that many writes. Each snapshot costs two fsyncs, so a cluster that takes 500 writes a second makes five snapshots a

@@ -1,12 +1,11 @@
 //! Checks that what is swapped belongs to this unit alone. If another process runs the same program, or other instances use the same template file,
 //! their next start would use the new one, and nothing has checked that.
 
+use crate::etcd::host::facts::Facts;
+use crate::etcd::release::scratch;
 use crate::events::Fault;
-use crate::modules::{Failure, refused};
 use crate::remote::{Probe, RemotePath};
-
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::release::scratch;
+use crate::{Failure, refused};
 
 /// `$1` is a program, `$2` a control group, `$3` a process. Prints the processes that run this very file, or one that it replaced, and that are
 /// neither that process nor in that group: for each, its number and the last part of its own group, which systemd names after the unit.

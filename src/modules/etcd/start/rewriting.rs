@@ -6,22 +6,22 @@ use std::collections::BTreeSet;
 use parking_lot::Mutex;
 use semver::Version;
 
-use crate::etcd::{self, ENABLE_V2, Rules, Step};
+use crate::contract::row::{Argument, Shape};
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::next_start::{self, next_flags};
+use crate::etcd::host::seen::Seen;
+use crate::etcd::host::wanted::Wanted;
+use crate::etcd::release::rules::RULES;
+use crate::etcd::{BINARY, BINARY_SHA256, RELEASES, UNIT, VERSION};
+use crate::etcd_rules::{self, ENABLE_V2, Rules, Step};
 use crate::events::Kind;
-use crate::modules::contract::row::{Argument, Shape};
-use crate::modules::{Call, Failure, refused};
 use crate::remote::{Content, Probe, RemotePath, ServiceText, other_commands, variables_in};
+use crate::{Call, Failure, refused};
 
 use super::files::{FILES, has_files};
 use super::given::{DROP_IN, File, Given, Rewritten};
 use super::often;
 use super::unit_files::{Units, specifiers};
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::next_start::{self, next_flags};
-use crate::modules::etcd::host::seen::Seen;
-use crate::modules::etcd::host::wanted::Wanted;
-use crate::modules::etcd::release::rules::RULES;
-use crate::modules::etcd::{BINARY, BINARY_SHA256, RELEASES, UNIT, VERSION};
 
 /// The arguments of every module that plans, prepares or makes a hop: what a member is to run, and with which files.
 pub(crate) const ROLL: [Argument; 8] = [VERSION, UNIT, RELEASES, BINARY, BINARY_SHA256, FILES, RULES, REWRITE_OPTIONS];
@@ -79,12 +79,14 @@ pub(crate) fn is_due(call: &Call<'_>, facts: &Facts, rules: &Rules, hop: Hop<'_>
     // judged.
     let is_hop = hop.from.map_or_else(|| has_files(call), |from| from != hop.to);
     let told = call.flag(KEEP_V2.name) && lacks_v2(facts, hop.to);
-    call.flag(REWRITE_OPTIONS.name) && is_hop && (told || etcd::touches_from(&facts.flags, rules, hop.from, hop.to))
+    call.flag(REWRITE_OPTIONS.name)
+        && is_hop
+        && (told || etcd_rules::touches_from(&facts.flags, rules, hop.from, hop.to))
 }
 
 /// Whether a version would not serve the v2 API because no option decides it.
 pub(crate) fn lacks_v2(facts: &Facts, version: &Version) -> bool {
-    etcd::serves_v2_if_told(version) && facts.flags.get(ENABLE_V2.0).is_none()
+    etcd_rules::serves_v2_if_told(version) && facts.flags.get(ENABLE_V2.0).is_none()
 }
 
 /// Returns the files whose texts change with the program, and a line for each change.
@@ -149,7 +151,7 @@ pub(crate) async fn walk(probe: &Probe, facts: &Facts, rules: &Rules, steps: &[S
     let next = next_flags(probe, facts).await?;
     for step in steps.iter().filter(|step| step.from != step.to) {
         let told = step.keep_v2 && lacks_v2(facts, &step.to);
-        if at.is_none() && !told && !etcd::touches_from(&facts.flags, rules, Some(&step.from), &step.to) {
+        if at.is_none() && !told && !etcd_rules::touches_from(&facts.flags, rules, Some(&step.from), &step.to) {
             let against = next_start::faults(&facts.flags, &next, rules, Some(&step.from), &step.to);
             once(&mut faults, against.iter().map(|fault| (fault.subject().to_owned(), fault.to_string())));
             continue;

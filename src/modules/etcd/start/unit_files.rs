@@ -1,10 +1,9 @@
 //! The files that systemd reads for etcd's unit: now, and after the files that are swapped with the program are in place.
 
-use crate::modules::{Failure, refused};
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::wanted::Wanted;
 use crate::remote::{Probe, ReadAs, RemotePath, Specifiers};
-
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::wanted::Wanted;
+use crate::{Failure, refused};
 
 /// The files that systemd reads for the unit.
 pub(crate) struct Units {

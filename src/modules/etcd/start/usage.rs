@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use semver::Version;
 
-use crate::etcd::{Flags, Rules, options_of_usage, unnamed, unsupported_arch, variable_of_option};
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::installed::Installed;
+use crate::etcd_rules::{Flags, Rules, options_of_usage, unnamed, unsupported_arch, variable_of_option};
 use crate::events::Kind;
-use crate::modules::{Call, Failure, refused};
+use crate::{Call, Failure, refused};
 
 use super::files::has_files;
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::installed::Installed;
 
 /// `$1` is the user or empty, `$2` the program, `$3` the machine where releases need it named, or empty. Runs as the unit's user, like the version
 /// check. etcd only prints its usage, but another program may do anything with the option, so there is a short time limit.

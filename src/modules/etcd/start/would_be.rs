@@ -4,22 +4,21 @@ use std::collections::BTreeMap;
 
 use semver::Version;
 
-use crate::etcd::{Flags, Rules, since};
-use crate::modules::{Call, Failure, refused};
+use crate::etcd::host::config_file;
+use crate::etcd::host::facts::Facts;
+use crate::etcd::host::launch::newer;
+use crate::etcd::host::next_start::{IDENTITY, is_read, same_options, stays_there};
+use crate::etcd::host::seen::{Seen, is_pattern};
+use crate::etcd::host::wanted::Wanted;
+use crate::etcd::release::rules::rules;
+use crate::etcd_rules::{Flags, Rules, since};
 use crate::remote::{Attributes, Content, Probe, ReadAs, RemotePath, ServiceText, environment_of, with_variables};
+use crate::{Call, Failure, refused};
 
 use super::files::{Changing, Files, wanted};
-use super::often;
-use super::others;
 use super::rewriting::{self, Hop};
 use super::unit_files::{Units, specifiers};
-use crate::modules::etcd::host::config_file;
-use crate::modules::etcd::host::facts::Facts;
-use crate::modules::etcd::host::launch::newer;
-use crate::modules::etcd::host::next_start::{IDENTITY, is_read, same_options, stays_there};
-use crate::modules::etcd::host::seen::{Seen, is_pattern};
-use crate::modules::etcd::host::wanted::Wanted;
-use crate::modules::etcd::release::rules::rules;
+use super::{often, others};
 
 /// The settings with which the unit starts its program.
 struct Start {

@@ -1,6 +1,8 @@
-use super::ROW;
-use crate::modules::tests::Bench;
 use serde_json::json;
+
+use crate::tests::Bench;
+
+use super::ROW;
 
 #[tokio::test]
 async fn a_file_arrives_whole_with_its_attributes_and_stays() {

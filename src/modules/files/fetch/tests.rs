@@ -1,7 +1,9 @@
-use super::ROW;
-use crate::modules::contract::row::CheckMode;
-use crate::modules::tests::Bench;
 use serde_json::json;
+
+use crate::contract::row::CheckMode;
+use crate::tests::Bench;
+
+use super::ROW;
 
 #[tokio::test]
 async fn fetch_stores_a_file_below_the_name_of_its_host() {

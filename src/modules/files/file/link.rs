@@ -2,11 +2,11 @@
 
 use serde_json::Value;
 
+use crate::Failure;
 use crate::remote::RemotePath;
+use crate::writing::attributes::Sort;
 
 use super::{Act, source};
-use crate::modules::Failure;
-use crate::modules::writing::attributes::Sort;
 
 impl Act<'_, '_> {
     /// Creates a symbolic link; the attributes are set on its target, or without `follow` on the link itself.

@@ -1,6 +1,8 @@
-use super::ROW;
-use crate::modules::tests::Bench;
 use serde_json::json;
+
+use crate::tests::Bench;
+
+use super::ROW;
 
 #[tokio::test]
 async fn a_folder_is_created_with_its_parents_and_removed() {

@@ -2,9 +2,8 @@
 
 use crate::events::Fault;
 use crate::remote::{Attributes, RemotePath, RunOptions};
-
-use crate::modules::writing::attributes::{Mode, Sort, Wanted};
-use crate::modules::{Call, Failure};
+use crate::writing::attributes::{Mode, Sort, Wanted};
+use crate::{Call, Failure};
 
 /// Prints the type and permission bits of each entry; links have no mode of their own.
 const MODES: &str = r#"exec find "$1" ! -type l -printf '%y %m\n'"#;

@@ -2,12 +2,13 @@
 
 use serde_json::Value;
 
-use super::walk::Found;
 use crate::events::Fault;
 use crate::inventory::matches;
-use crate::modules::writing::attributes::{Mode, Sort};
-use crate::modules::{Call, Failure};
 use crate::playbook::patterns::{Flags, Pattern};
+use crate::writing::attributes::{Mode, Sort};
+use crate::{Call, Failure};
+
+use super::walk::Found;
 
 /// What names are compared with.
 enum Names {

@@ -6,9 +6,9 @@ use std::time::Duration;
 use serde_json::{Map, Number, Value};
 
 use crate::events::Fault;
-use crate::modules::files::stat::BITS;
-use crate::modules::{Call, Failure};
+use crate::files::stat::BITS;
 use crate::remote::{RemotePath, RunOptions};
+use crate::{Call, Failure};
 
 /// Prints the time, then what is in the folder `$1`, `$2` levels deep. With `$3`, links to folders are followed; what is printed is about the link.
 const LIST: &str = r#"

@@ -1,5 +1,6 @@
+use crate::tests::Bench;
+
 use super::ROW;
-use crate::modules::tests::Bench;
 
 #[tokio::test]
 async fn a_line_is_replaced_where_it_matches_and_added_where_not() {

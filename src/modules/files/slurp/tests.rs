@@ -1,6 +1,8 @@
-use super::ROW;
-use crate::modules::tests::Bench;
 use serde_json::json;
+
+use crate::tests::Bench;
+
+use super::ROW;
 
 #[tokio::test]
 async fn slurp_returns_base64_in_a_check_run_too() {

@@ -1,6 +1,8 @@
-use super::ROW;
-use crate::modules::tests::Bench;
 use serde_json::json;
+
+use crate::tests::Bench;
+
+use super::ROW;
 
 #[tokio::test]
 async fn stat_reports_all_facts_of_a_file() {

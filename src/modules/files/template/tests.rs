@@ -1,7 +1,9 @@
-use super::{ROW, malformed};
-use crate::modules::tests::Bench;
-use crate::playbook::Templates;
 use serde_json::json;
+
+use crate::playbook::Templates;
+use crate::tests::Bench;
+
+use super::{ROW, malformed};
 
 fn bench(text: &str) -> Bench {
     let mut bench = Bench::new();

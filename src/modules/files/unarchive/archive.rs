@@ -5,12 +5,13 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use super::zip::{self, Entry};
 use crate::events::Fault;
 use crate::inventory::matches;
-use crate::modules::writing::deliver::failed;
-use crate::modules::{Call, Failure};
 use crate::remote::{RemotePath, RunOptions};
+use crate::writing::deliver::failed;
+use crate::{Call, Failure};
+
+use super::zip::{self, Entry};
 
 /// Prints the first 8 bytes, and for a ZIP archive the last `$2` bytes.
 const LOOK: &str = r#"

@@ -4,12 +4,12 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use crate::remote::{RemotePath, RunOptions};
+use crate::writing::attributes::{Mode, Sort, Wanted};
+use crate::writing::deliver::failed;
+use crate::{Call, Failure};
 
 use super::archive::{Archive, is_wanted};
 use super::zip::{Entry, Time};
-use crate::modules::writing::attributes::{Mode, Sort, Wanted};
-use crate::modules::writing::deliver::failed;
-use crate::modules::{Call, Failure};
 
 /// The longest that tar or unzip may take, even for a large archive on a slow disk.
 pub(super) const LONGEST: Duration = Duration::from_secs(24 * 3600);

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::modules::Call;
+use crate::Call;
 
 /// What a setting is.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,5 +1,6 @@
+use crate::tests::Bench;
+
 use super::*;
-use crate::modules::tests::Bench;
 
 /// A firewalld that keeps its settings in the files `kept` and `now`, one a line with its zone.
 fn bench() -> Bench {

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use crate::modules::Call;
-use crate::modules::contract::row::{Argument, Shape};
+use crate::Call;
+use crate::contract::row::{Argument, Shape};
 
 /// The arguments that make the rule.
 pub(super) const ARGUMENTS: [Argument; 35] = [

@@ -2,10 +2,10 @@
 
 use serde_json::Value;
 
+use crate::Failure;
 use crate::events::Fault;
-use crate::modules::Failure;
-use crate::modules::guards::guard::carriers::Carriers;
-use crate::modules::guards::guard::shutdowns::unless_held;
+use crate::guards::guard::carriers::Carriers;
+use crate::guards::guard::shutdowns::unless_held;
 use crate::remote::Probe;
 
 use super::description::Condition;

@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use crate::events::{Cause, Fault, Kind};
-use crate::modules::guards::guard::carriers::Carriers;
-use crate::modules::guards::guard::jobs::is_changing;
-use crate::modules::guards::guard::{After, OnHost, PermissionRequest, last_words};
-use crate::modules::{Failure, Fleet};
+use crate::guards::guard::carriers::Carriers;
+use crate::guards::guard::jobs::is_changing;
+use crate::guards::guard::{After, OnHost, PermissionRequest, last_words};
 use crate::remote::{Probe, RemotePath, UnitState};
+use crate::{Failure, Fleet};
 
 use super::history::History;
 use super::judge::Count;

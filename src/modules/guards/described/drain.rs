@@ -5,8 +5,8 @@ use std::collections::HashMap;
 
 use parking_lot::Mutex;
 
+use crate::Failure;
 use crate::events::{Fault, Kind};
-use crate::modules::Failure;
 use crate::remote::{Probe, RemoteError, RunOptions};
 
 use super::member::Member;

@@ -6,8 +6,8 @@ use std::time::Instant;
 
 use parking_lot::Mutex;
 
-use crate::modules::Fleet;
-use crate::modules::guards::guard::OnHost;
+use crate::Fleet;
+use crate::guards::guard::OnHost;
 
 /// What a run remembers for one guard.
 #[derive(Default)]

@@ -1,8 +1,8 @@
 //! Decides which member may stop, from what all members answered.
 
 use crate::events::{Fault, Margin, remaining};
-use crate::modules::guards::guard::OnHost;
-use crate::modules::guards::guard::shutdowns::{Stops, allow};
+use crate::guards::guard::OnHost;
+use crate::guards::guard::shutdowns::{Stops, allow};
 use crate::playbook::TaskOrder;
 
 use super::description::Stay;

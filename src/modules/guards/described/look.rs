@@ -5,15 +5,16 @@ use std::sync::Arc;
 
 use futures_util::StreamExt as _;
 
+use crate::contract::arguments::boolean;
+use crate::events::Fault;
+use crate::guards::guard::OnHost;
+use crate::transport::BoxFuture;
+use crate::{Failure, Fleet};
+
 use super::description::Description;
 use super::judge;
 use super::member::Member;
 use super::seen::{Seat, Seen};
-use crate::events::Fault;
-use crate::modules::contract::arguments::boolean;
-use crate::modules::guards::guard::OnHost;
-use crate::modules::{Failure, Fleet};
-use crate::transport::BoxFuture;
 
 /// How many members are asked at the same time.
 const WIDTH: usize = 50;

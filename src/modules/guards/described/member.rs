@@ -5,10 +5,10 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use crate::events::Fault;
+use crate::guards::guard::whole_host::WholeHost;
 use crate::inventory::{Node, NodeValue, Problem};
-use crate::modules::guards::guard::whole_host::WholeHost;
-use crate::modules::{Failure, Fleet};
 use crate::playbook::{Expression, Scope, Templates, Variable};
+use crate::{Failure, Fleet};
 
 use super::description::Description;
 

@@ -4,13 +4,14 @@ use std::collections::HashSet;
 
 use parking_lot::Mutex;
 
+use crate::events::Kind;
+use crate::guards::guard::partial;
+use crate::remote::RunOptions;
+use crate::{Failure, Fleet};
+
 use super::drain::Say;
 use super::look::Described;
 use super::seen::Seen;
-use crate::events::Kind;
-use crate::modules::guards::guard::partial;
-use crate::modules::{Failure, Fleet};
-use crate::remote::RunOptions;
 
 /// Why missing members matter.
 const NO_LOCK: &str = "no lock keeps another run from stopping one of them";

@@ -31,11 +31,11 @@ use crate::playbook::TaskOrder;
 use crate::remote::{GateRule, Probe};
 use crate::transport::BoxFuture;
 
-use crate::modules::guards::guard::whole_host::WholeHost;
-use crate::modules::guards::guard::{
+use crate::guards::guard::whole_host::WholeHost;
+use crate::guards::guard::{
     After, AnyTask, Ask, Choice, Cluster, Condition, Guard, OnHost, PermissionRequest, Signs, fits_one,
 };
-use crate::modules::{Failure, Fleet};
+use crate::{Failure, Fleet};
 use description::Description;
 pub(crate) use look::Described;
 pub use shipped::SHIPPED;
@@ -91,7 +91,7 @@ pub(crate) fn guards<'n>(
 
 impl Guard for Described {
     fn lock(&self) -> Option<&'static str> {
-        Some(crate::modules::guards::guard::LOCK)
+        Some(crate::guards::guard::LOCK)
     }
 
     fn any_task(&self) -> Option<&dyn AnyTask> {

@@ -2,18 +2,19 @@
 
 use std::time::{Duration, Instant};
 
+use crate::events::{Fault, Kind};
+use crate::guards::guard::shutdowns::warn;
+use crate::guards::guard::waits::{gave_up, unless_stopped};
+use crate::guards::guard::{Choice, OnHost, PermissionRequest};
+use crate::playbook::TaskOrder;
+use crate::{Failure, Fleet};
+
 use super::drain::Say;
 use super::history::History;
 use super::judge::{self, Count, No};
 use super::look::{Described, has};
 use super::seen::Seen;
 use super::turn::{PATIENCE, Turn, Wait};
-use crate::events::{Fault, Kind};
-use crate::modules::guards::guard::shutdowns::warn;
-use crate::modules::guards::guard::waits::{gave_up, unless_stopped};
-use crate::modules::guards::guard::{Choice, OnHost, PermissionRequest};
-use crate::modules::{Failure, Fleet};
-use crate::playbook::TaskOrder;
 
 /// The pause between two looks at all members.
 const PAUSE: Duration = Duration::from_secs(1);

@@ -3,9 +3,9 @@
 use secrecy::SecretString;
 use serde_json::{Value, json};
 
+use crate::Failure;
+use crate::commands::web::{Surroundings, Target, basic};
 use crate::inventory::{Node, Problem};
-use crate::modules::Failure;
-use crate::modules::commands::web::{Surroundings, Target, basic};
 use crate::remote::{HttpErrorKind, Probe, RemoteError, RemotePath, RunOptions, Scheme, Tls};
 use crate::transport::ExecError;
 

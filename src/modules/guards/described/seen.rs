@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use crate::modules::Failure;
-use crate::modules::guards::guard::OnHost;
+use crate::Failure;
+use crate::guards::guard::OnHost;
 use crate::remote::Outlook;
 
 /// Where a member is.

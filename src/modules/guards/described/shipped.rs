@@ -29,7 +29,7 @@ mod tests {
 
     #[test]
     fn each_description_is_valid_and_names_the_guide_that_it_follows() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("guards");
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../guards");
         let mut files: Vec<String> = std::fs::read_dir(folder)
             .unwrap()
             .map(|entry| entry.unwrap().path().file_stem().unwrap().to_str().unwrap().to_owned())

@@ -1,14 +1,15 @@
 //! The state of a guard's clusters, for `quorate status`.
 
+use crate::guards::guard::shutdowns::Stops;
+use crate::guards::guard::whole_host::WholeHost;
+use crate::guards::guard::{Cluster, Member, PermissionRequest};
+use crate::{Failure, Fleet};
+
 use super::description::Description;
 use super::judge::{self, No};
 use super::look::Described;
 use super::seen::{Life, Seen};
 use super::turn::PATIENCE;
-use crate::modules::guards::guard::shutdowns::Stops;
-use crate::modules::guards::guard::whole_host::WholeHost;
-use crate::modules::guards::guard::{Cluster, Member, PermissionRequest};
-use crate::modules::{Failure, Fleet};
 
 impl Described {
     pub(super) async fn status(&self, request: PermissionRequest<'_>) -> Vec<Cluster> {

@@ -1,6 +1,8 @@
-use super::*;
-use crate::inventory::{NodeValue, Source, from_yaml};
 use description::{Description, Question, Stay};
+
+use crate::inventory::{NodeValue, Source, from_yaml};
+
+use super::*;
 
 fn read(text: &str) -> Result<Vec<Description>, Vec<String>> {
     let source = Source::new("guards.yml", text);

@@ -3,13 +3,14 @@
 use std::mem::{Discriminant, discriminant};
 use std::time::{Duration, Instant};
 
+use crate::events::{Fault, Margin, Verdict};
+use crate::guards::guard::shutdowns::Stops;
+use crate::guards::guard::{Choice, OnHost};
+
 use super::description::Description;
 use super::history::History;
 use super::judge::{self, Count, No};
 use super::seen::{Life, Seat, Seen, Unmet};
-use crate::events::{Fault, Margin, Verdict};
-use crate::modules::guards::guard::shutdowns::Stops;
-use crate::modules::guards::guard::{Choice, OnHost};
 
 /// How long a member that is not healthy may take to become so before the guard decides.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);

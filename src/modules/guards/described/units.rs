@@ -4,12 +4,13 @@ use std::collections::HashMap;
 
 use parking_lot::Mutex;
 
+use crate::Failure;
+use crate::guards::guard::carriers::Carriers;
+use crate::guards::guard::{OnHost, fits_one};
+use crate::remote::{Probe, UnitState};
+
 use super::member::Member;
 use super::seen::Seat;
-use crate::modules::Failure;
-use crate::modules::guards::guard::carriers::Carriers;
-use crate::modules::guards::guard::{OnHost, fits_one};
-use crate::remote::{Probe, UnitState};
 
 /// The units of one member.
 #[derive(Clone, Debug, PartialEq, Eq)]

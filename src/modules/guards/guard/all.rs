@@ -8,11 +8,11 @@ use futures_util::FutureExt as _;
 use futures_util::future::join_all;
 
 use crate::events::{Fault, Margin, Verdict};
+use crate::guards::described::{self, Described, InUnit};
 use crate::inventory::{Node, Problem};
-use crate::modules::guards::described::{self, Described, InUnit};
-use crate::modules::{Failure, Fleet};
 use crate::remote::{GateRule, Probe};
 use crate::transport::BoxFuture;
+use crate::{Failure, Fleet};
 
 use super::carriers::Carriers;
 use super::{After, AnyTask, Choice, Cluster, Condition, Guard, Guards, OnHost, PermissionRequest, Signs, fits_one};
@@ -135,7 +135,8 @@ impl AllGuards {
     }
 
     /// Refuses to start a unit whose member runs in another one, unless that one is stopped too.
-    pub(crate) async fn check_starts(
+    #[doc(hidden)]
+    pub async fn check_starts(
         &self,
         fleet: &dyn Fleet,
         on: &OnHost,

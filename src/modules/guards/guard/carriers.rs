@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
 
-use crate::modules::Fleet;
+use crate::Fleet;
 
 /// Their names. One host is enough to know: where the member is down, nothing shows how it runs.
 #[derive(Default)]

@@ -1,7 +1,7 @@
 //! Clusters with more members than the inventory has. The locks on the hosts do not keep out a run whose inventory has the others.
 
-use crate::modules::Fleet;
-use crate::modules::contract::arguments::boolean;
+use crate::Fleet;
+use crate::contract::arguments::boolean;
 
 /// The variable by which the operator says that no other run works on the missing members.
 const VARIABLE: &str = "quorate_partial_inventory";

@@ -1,7 +1,7 @@
 //! Finds the members on a host: those in units, and etcd that runs apart from them.
 
-use crate::modules::{Failure, Fleet};
 use crate::remote::{Apart, Probe, Runtime};
+use crate::{Failure, Fleet};
 
 use super::carriers::Carriers;
 use super::unasked::Unasked;
@@ -9,21 +9,22 @@ use super::{AnyTask as _, OnHost, fits_one};
 
 /// What was found on a host.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Found {
+#[doc(hidden)]
+pub struct Found {
     /// Whether the login is root without `become`.
-    pub(crate) as_root: bool,
+    pub as_root: bool,
     /// The units of members.
-    pub(crate) units: Vec<String>,
+    pub units: Vec<String>,
     /// The units among them that a description names, and whose member is in a container. It may stop, and go on, without its unit.
-    pub(crate) carriers: Vec<String>,
+    pub carriers: Vec<String>,
     /// A member that no guard can ask.
-    pub(crate) unasked: Option<Unasked>,
-    pub(crate) apart: Apart,
+    pub unasked: Option<Unasked>,
+    pub apart: Apart,
 }
 
 impl Found {
     /// Searches the host.
-    pub(crate) async fn on(fleet: &dyn Fleet, host: &str, probe: &Probe) -> Result<Self, Failure> {
+    pub async fn on(fleet: &dyn Fleet, host: &str, probe: &Probe) -> Result<Self, Failure> {
         let Some(guards) = fleet.guards() else { return Ok(Self::default()) };
         let signs = guards.signs(fleet, host);
         let (services, apart) = probe.members(&signs.units, &signs.programs).await?;
@@ -50,12 +51,12 @@ impl Found {
         })
     }
 
-    pub(crate) fn has_members(&self) -> bool {
+    pub fn has_members(&self) -> bool {
         !self.units.is_empty() || self.unasked.is_some()
     }
 
     /// Returns the units whose members a guard can ask.
-    pub(crate) fn asked(&self) -> Vec<String> {
+    pub fn asked(&self) -> Vec<String> {
         let is_asked = |unit: &&String| self.unasked.as_ref().is_none_or(|unasked| !unasked.units.contains(unit));
         self.units.iter().filter(is_asked).cloned().collect()
     }

@@ -7,8 +7,8 @@ use jiff::SignedDuration;
 use parking_lot::Mutex;
 
 use crate::events::Kind;
-use crate::modules::{Failure, Fleet};
 use crate::remote::{Leaves, Outlook};
+use crate::{Failure, Fleet};
 
 /// How long a host may be away if the task that asks reboots it: as long as the module `reboot` waits.
 const REBOOT: Duration = Duration::from_secs(600);

@@ -1,25 +1,26 @@
 //! Members of etcd that no guard can ask: what would stop them, and how the inventory can describe them.
 
+use crate::Failure;
+use crate::commands::stops::{Effects, touches};
 use crate::events::Fault;
-use crate::modules::Failure;
-use crate::modules::commands::stops::{Effects, touches};
 use crate::remote::{Apart, Runtime};
 
 /// The manifests of etcd's static pod under kubeadm and RKE2.
-pub(crate) const MANIFESTS: [&str; 2] =
-    ["/etc/kubernetes/manifests/etcd*", "/var/lib/rancher/rke2/agent/pod-manifests/etcd*"];
+#[doc(hidden)]
+pub const MANIFESTS: [&str; 2] = ["/etc/kubernetes/manifests/etcd*", "/var/lib/rancher/rke2/agent/pod-manifests/etcd*"];
 
 /// A member that runs apart from the host's units, and has no description.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Unasked {
+#[doc(hidden)]
+pub struct Unasked {
     pub(super) runtime: Runtime,
     /// The units that are known to run it.
-    pub(crate) units: Vec<String>,
+    pub units: Vec<String>,
 }
 
 impl Unasked {
     /// Says where the member runs.
-    pub(crate) fn place(&self) -> &'static str {
+    pub fn place(&self) -> &'static str {
         match self.runtime {
             Runtime::Pod => "etcd runs in a pod",
             Runtime::Docker => "etcd runs in a container of docker",
@@ -30,7 +31,7 @@ impl Unasked {
     }
 
     /// Says what the inventory needs so that the member can be asked.
-    pub(crate) fn advice(&self) -> String {
+    pub fn advice(&self) -> String {
         let health = r#"url: "http://127.0.0.1:2379/health""#;
         let guards = match (self.runtime, self.units.first()) {
             (Runtime::Process, _) => return "let systemd start etcd".to_owned(),
@@ -50,7 +51,7 @@ impl Unasked {
     }
 
     /// Returns what would stop the member, of all that a task does. `stopped` are all units that systemd would stop.
-    pub(crate) fn stopped_by(&self, effects: &Effects, stopped: &[String], now: &Apart) -> Option<String> {
+    pub fn stopped_by(&self, effects: &Effects, stopped: &[String], now: &Apart) -> Option<String> {
         if effects.shuts_down || effects.schedules {
             return Some("a shutdown of the host".to_owned());
         }
@@ -78,7 +79,7 @@ impl Unasked {
     }
 
     /// Returns the refusal of something that would stop the member.
-    pub(crate) fn refusal(&self, host: &str, what: &str) -> Failure {
+    pub fn refusal(&self, host: &str, what: &str) -> Failure {
         let what = format!("{}, where quorate cannot ask it, and {what} would stop it", self.place());
         let next = format!("{}; or set `quorate_guard: none` to go on without a guard", self.advice());
         Failure::on(Fault::Refused, host, what).with_next(next)
@@ -86,7 +87,8 @@ impl Unasked {
 }
 
 /// Returns what has changed between two looks at a host so that a member has stopped, or is about to.
-pub(crate) fn change(before: &Apart, after: &Apart) -> Option<&'static str> {
+#[doc(hidden)]
+pub fn change(before: &Apart, after: &Apart) -> Option<&'static str> {
     if before.members.iter().any(|member| member.1 != 0 && !after.members.contains(member)) {
         return Some("etcd has ended");
     }

@@ -1,7 +1,7 @@
 //! Waits of a guard in which nothing runs on any host: they end when the run is asked to stop.
 
 use crate::events::Fault;
-use crate::modules::{Failure, Fleet};
+use crate::{Failure, Fleet};
 
 /// Asks something or pauses, unless the run is asked to stop before that has ended. `waited_for` is why the member could not be stopped so far.
 ///

@@ -4,16 +4,17 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::modules::Fleet;
+use crate::Fleet;
 
 #[derive(Default)]
 struct Hosts(Mutex<Vec<String>>);
 
 /// Marks a host until it is dropped.
-pub(crate) struct WholeHost(Arc<Hosts>, String);
+#[doc(hidden)]
+pub struct WholeHost(Arc<Hosts>, String);
 
 impl WholeHost {
-    pub(crate) fn mark(fleet: &dyn Fleet, host: &str) -> Self {
+    pub fn mark(fleet: &dyn Fleet, host: &str) -> Self {
         let hosts = fleet.kept().of::<Hosts>();
         hosts.0.lock().push(host.to_owned());
         Self(hosts, host.to_owned())

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use serde_json::Value;
 
-use crate::modules::Call;
+use crate::Call;
 
 /// A command that changes packages.
 pub(super) enum Command<'a> {

@@ -3,9 +3,9 @@
 use serde_json::Value;
 
 use crate::events::{Cause, Fault};
-use crate::modules::packages::installer::failed;
-use crate::modules::{Call, Failure, Outcome};
+use crate::packages::installer::failed;
 use crate::remote::{Ran, RunOptions};
+use crate::{Call, Failure, Outcome};
 
 use super::command::Command;
 use super::{done, run_command};

@@ -5,9 +5,9 @@ use std::time::Duration;
 use serde_json::Value;
 
 use crate::events::{Fault, Kind};
-use crate::modules::packages::installer::text;
-use crate::modules::{Call, Failure};
+use crate::packages::installer::text;
 use crate::remote::{Ran, RunOptions};
+use crate::{Call, Failure};
 
 use super::packages::Packages;
 

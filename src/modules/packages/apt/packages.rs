@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::events::Fault;
-use crate::modules::{Call, Failure};
 use crate::remote::RunOptions;
+use crate::{Call, Failure};
 
 use super::version::{Spec, Version};
 

@@ -1,5 +1,6 @@
+use crate::tests::Bench;
+
 use super::*;
-use crate::modules::tests::Bench;
 
 /// Keeps the words of its calls, and installs nothing.
 const RECORDS: &str = "#!/bin/sh\necho \"${0##*/} $*\" >>\"${0%/*}/../calls\"\necho 'Reading state information...'\n";

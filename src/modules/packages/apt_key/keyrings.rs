@@ -4,8 +4,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use crate::events::Fault;
-use crate::modules::{Call, Failure};
 use crate::remote::{Attributes, Change, RemotePath, RunOptions};
+use crate::{Call, Failure};
 
 use super::openpgp::{Certificate, certificates};
 

@@ -1,8 +1,9 @@
 //! The keyrings of a small host: Ansible's own module needs gpg, which the systems of the recorded cases don't have.
 
+use crate::tests::Bench;
+
 use super::openpgp::tests::DEBIAN;
 use super::*;
-use crate::modules::tests::Bench;
 
 #[tokio::test]
 async fn a_key_is_added_and_removed_once() {

@@ -2,10 +2,10 @@
 
 use serde_json::Value;
 
+use crate::commands::web;
 use crate::events::Fault;
-use crate::modules::commands::web;
-use crate::modules::packages::apt_key::{Keyrings, certificates, lookup};
-use crate::modules::{Call, Failure};
+use crate::packages::apt_key::{Keyrings, certificates, lookup};
+use crate::{Call, Failure};
 
 /// Where Launchpad's keys are.
 const KEYSERVER: &str = "hkp://keyserver.ubuntu.com:80";

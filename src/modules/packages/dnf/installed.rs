@@ -4,9 +4,9 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 use crate::events::Fault;
-use crate::modules::packages::installer::text;
-use crate::modules::{Call, Failure};
+use crate::packages::installer::text;
 use crate::remote::RunOptions;
+use crate::{Call, Failure};
 
 /// Prints for each argument `spec`, then the packages that it names: `exact` if one of them is installed, and `other` for installed versions of a package
 /// whose version the argument names. A file is compared as `file`.

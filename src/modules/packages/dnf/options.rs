@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::modules::{Call, Failure};
+use crate::{Call, Failure};
 
 use super::wrong;
 

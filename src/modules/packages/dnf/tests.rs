@@ -2,8 +2,9 @@
 
 mod recorded;
 
+use crate::tests::Bench;
+
 use super::*;
-use crate::modules::tests::Bench;
 
 /// Installs version 2.0 of everything but `missing`. Its last words are the verb and the packages.
 const DNF: &str = r#"#!/bin/sh

@@ -1,5 +1,6 @@
+use crate::tests::Bench;
+
 use super::*;
-use crate::modules::tests::Bench;
 
 /// Keeps its state in files and records its arguments.
 const SYSTEMCTL: &str = r#"#!/bin/sh

@@ -2,11 +2,12 @@
 
 use serde_json::Value;
 
-use super::Work;
+use crate::Failure;
 use crate::events::{Fault, Kind};
-use crate::modules::Failure;
-use crate::modules::system::accounts::Account;
 use crate::remote::RunOptions;
+use crate::system::accounts::Account;
+
+use super::Work;
 
 /// Prints which files of the key `$1` exist, its fingerprint, and the public key, separated by NULs.
 const LOOK: &str = r#"

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::events::Fault;
-use crate::modules::system::accounts::Accounts;
-use crate::modules::{Call, Failure};
+use crate::system::accounts::Accounts;
+use crate::{Call, Failure};
 
 /// The seconds of a day.
 const DAY: i64 = 86_400;

@@ -29,7 +29,7 @@ const FURTHER: Duration = Duration::from_secs(5);
 
 impl CallFleet<'_> {
     /// Watches the host after a module that has changed it without asking: a new file may start a unit.
-    pub(crate) async fn watch_change(&self, asker: &Asker<'_>, took: Duration) -> Result<(), Failure> {
+    pub(super) async fn watch_change(&self, asker: &Asker<'_>, took: Duration) -> Result<(), Failure> {
         let row = self.prepared.row;
         let is_other = row.works_on_a_quorum_system() || row.check == CheckMode::Runs || row.place != RunsOn::Host;
         let has_asked = {
@@ -220,6 +220,7 @@ impl CallFleet<'_> {
         }
         if self.is_in_turn() {
             members.note_stop_in_turn(host);
+            self.report_down()?;
         }
         let boot = members.ledger(host, |ledger| ledger.boot.clone());
         let stays_down = matches!(mode.as_str(), "poweroff" | "halt");

@@ -6,7 +6,7 @@ use crate::engine::cluster::asker::Asker;
 use crate::engine::cluster::gates::{self, is_up};
 use crate::engine::cluster::reading::Reading;
 use crate::engine::live::members::{GUARD, Listed, Members, State};
-use crate::events::{Fault, Kind};
+use crate::events::{Fault, Kind, Phase};
 use crate::modules::guard::search::Found;
 use crate::modules::guard::unasked::MANIFESTS;
 use crate::modules::guard::whole_host::WholeHost;
@@ -32,7 +32,7 @@ pub(crate) enum Why {
 
 impl CallFleet<'_> {
     /// Whether the guard is disabled for the task.
-    pub(crate) fn is_unguarded(&self) -> Result<bool, Failure> {
+    pub(super) fn is_unguarded(&self) -> Result<bool, Failure> {
         let value = match self.scope.get(GUARD) {
             None => return Ok(false),
             Some(Variable::Data(value)) => value,
@@ -124,6 +124,9 @@ impl CallFleet<'_> {
         };
         if self.is_in_turn() && reading.stops() {
             engine.members.note_stop_in_turn(self.on);
+            if engine.permit.is_some() && reading.stops_now() {
+                self.report_down()?;
+            }
         }
         let units = OnHost { host: self.on.to_owned(), units: found.units.clone() };
         let started = &reading.effects.started;
@@ -166,12 +169,17 @@ impl CallFleet<'_> {
         Ok(())
     }
 
-    pub(crate) fn is_in_turn(&self) -> bool {
+    /// Records that the members stop with the permission of a rolling play, which does not show by itself that anything stops.
+    pub(super) fn report_down(&self) -> Result<(), Failure> {
+        self.prepared.engine.say(Kind::MemberPhase { host: self.on.to_owned(), phase: Phase::Down })
+    }
+
+    pub(super) fn is_in_turn(&self) -> bool {
         self.prepared.play.turn.is_some_and(|turn| turn.host == self.on)
     }
 
     /// Returns the host's members without those for which the guard of a rolling play has given permission already.
-    pub(crate) fn outside_of_turn(&self, found: &Found) -> OnHost {
+    pub(super) fn outside_of_turn(&self, found: &Found) -> OnHost {
         let turn = self.prepared.engine.members.state().turn.clone().filter(|turn| turn.host == self.on);
         let units = found.units.iter().filter(|unit| turn.as_ref().is_none_or(|turn| !turn.units.contains(unit)));
         OnHost { host: self.on.to_owned(), units: units.cloned().collect() }
@@ -296,7 +304,7 @@ impl CallFleet<'_> {
     }
 
     /// Waits for the turn of those of these members that run, and opens their gates.
-    pub(crate) async fn take_turn(&self, asker: &Asker<'_>, on: OnHost, why: Why, root: &Probe) -> Result<(), Failure> {
+    pub(super) async fn take_turn(&self, asker: &Asker<'_>, on: OnHost, why: Why, root: &Probe) -> Result<(), Failure> {
         let engine = self.prepared.engine;
         let carriers = asker.found(self.on).await?.carriers;
         let mut up = Vec::new();

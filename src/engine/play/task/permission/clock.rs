@@ -33,7 +33,7 @@ impl Clock {
     }
 
     /// Waits until the clock has run for this long.
-    pub(crate) async fn run_for(&self, limit: Duration) {
+    pub(super) async fn run_for(&self, limit: Duration) {
         let started = Instant::now();
         loop {
             let (left, is_paused) = {

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::etcd::MemberView;
+use crate::etcd_rules::MemberView;
 use crate::events::Fault;
-use crate::modules::{Call, Failure};
+use crate::{Call, Failure};
 
 use super::super::Manifest;
 use super::{Environment, usable};

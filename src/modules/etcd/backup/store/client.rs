@@ -14,8 +14,9 @@ use object_store::{
 use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
+use crate::etcd::release::hex;
+
 use super::{Address, ENDPOINTS, Environment};
-use crate::modules::etcd::release::hex;
 
 /// The size of the parts in which files are sent and read. A store takes at most 10,000 parts for a file, which are 160 GB.
 const PART: usize = 16 << 20;

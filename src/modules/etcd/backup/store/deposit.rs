@@ -9,16 +9,16 @@ use std::time::Duration;
 use object_store::ObjectMeta;
 use object_store::path::Path;
 
-use super::client::{Client, Content, Patience};
-use super::transit::Transit;
-use super::{Environment, usable};
-use crate::etcd::MemberView;
+use crate::etcd::release::{digest, hex};
+use crate::etcd_rules::MemberView;
 use crate::events::Fault;
-use crate::modules::{Call, Failure, refused};
+use crate::{Call, Failure, refused};
 
 use super::super::folders::{is_of, names, outdated};
 use super::super::{MANIFEST, Manifest, disk};
-use crate::modules::etcd::release::{digest, hex};
+use super::client::{Client, Content, Patience};
+use super::transit::Transit;
+use super::{Environment, usable};
 
 /// Unfinished backups are removed after this time: no upload takes longer, and another run may still be sending a younger one.
 const ABANDONED: jiff::SignedDuration = jiff::SignedDuration::from_hours(24);

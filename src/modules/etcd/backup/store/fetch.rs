@@ -4,13 +4,13 @@ use std::path::{Path as File, PathBuf};
 
 use object_store::path::Path;
 
+use crate::events::Fault;
+use crate::{Call, Failure};
+
+use super::super::{MANIFEST, disk, snapshot, with_signs_of_life};
 use super::client::{Client, Patience};
 use super::transit::Transit;
 use super::{Environment, usable};
-use crate::events::Fault;
-use crate::modules::{Call, Failure};
-
-use super::super::{MANIFEST, disk, snapshot, with_signs_of_life};
 
 /// Fetches what the URL names, once for the whole run, and returns its local path: the folder of a backup, or a snapshot that was taken without quorate.
 ///

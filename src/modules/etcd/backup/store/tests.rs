@@ -5,14 +5,15 @@ use std::time::Duration;
 
 use quorate_lab::Store;
 
+use crate::etcd::release::{digest, hex};
+use crate::events::Fault;
+
 use super::super::folders::outdated;
 use super::super::{MANIFEST, Manifest};
 use super::client::{Client, Content, Patience};
 use super::deposit::{Deposit, going};
 use super::fetch::fetch_into;
 use super::{Address, Environment, KEYS};
-use crate::events::Fault;
-use crate::modules::etcd::release::{digest, hex};
 
 /// A store with its objects in a temporary folder.
 struct Here {

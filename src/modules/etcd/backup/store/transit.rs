@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use parking_lot::Mutex;
 
-use crate::modules::Call;
+use crate::Call;
 
 /// The name of the folder within the run's own. The next run removes what a killed run has left there.
 const FOLDER: &str = "backups";

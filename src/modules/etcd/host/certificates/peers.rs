@@ -1,13 +1,13 @@
 //! Checks whether members of the new release still accept the certificates that peers accept from each other today.
 
-use core::net::IpAddr;
 use std::collections::BTreeSet;
 
+use core::net::IpAddr;
 use semver::Version;
 
-use crate::etcd::{self, Certificate, Flags, MemberView, since};
+use crate::etcd_rules::{self, Certificate, Flags, MemberView, since};
 use crate::events::Kind;
-use crate::modules::{Call, Failure};
+use crate::{Call, Failure};
 
 use super::{Facts, PEM_CAP, path_of};
 
@@ -104,9 +104,11 @@ pub(crate) async fn tell_addresses(
         Some(path) => probe.read(&path, PEM_CAP).await?,
         None => return Ok(()),
     };
-    let Some(shown) = etcd::certificates(&pem).ok().and_then(|found| found.into_iter().next()) else { return Ok(()) };
+    let Some(shown) = etcd_rules::certificates(&pem).ok().and_then(|found| found.into_iter().next()) else {
+        return Ok(());
+    };
     let others = view.members.iter().filter(|member| member.id != view.id).flat_map(|member| &member.peer_urls);
-    let hosts: BTreeSet<&str> = others.filter_map(|url| etcd::host_of(url)).collect();
+    let hosts: BTreeSet<&str> = others.filter_map(|url| etcd_rules::host_of(url)).collect();
     let hosts: Vec<&str> = hosts.into_iter().collect();
     let ran = probe
         .script("see from where peers are called", CALLS_FROM, &[&hosts.join(" "), &shown.names.join(" ")], None)

@@ -1,5 +1,6 @@
-use super::*;
 use crate::remote::patched;
+
+use super::*;
 
 const TEXT: &str = "# etcd of this host\nname: 'a'   # as the host\ndata-dir: \"/var/lib/etcd\"\n\nauto-compaction-retention: 1 # hours\n\
     log-output: stderr\ndebug: true\nproxy: off\nstrict-reconfig-check: yes\ncipher-suites: [A, B]\nwal-dir:\n\

@@ -4,14 +4,14 @@ use std::time::{Duration, Instant};
 
 use semver::Version;
 
-use crate::etcd::{self, Health, MemberView, Rules, Side, WalIdentity};
+use crate::etcd::client::ClientError;
+use crate::etcd::host::failures::without_host;
+use crate::etcd_rules::{self, Health, MemberView, Rules, Side, WalIdentity};
 use crate::events::{Fault, Kind};
-use crate::modules::{Call, Failure, NOT_ASKED};
+use crate::{Call, Failure, NOT_ASKED};
 
 use super::super::certificates;
 use super::{Facts, Pair, refused};
-use crate::modules::etcd::client::ClientError;
-use crate::modules::etcd::host::failures::without_host;
 
 /// The key in a failure's result that names the member which answered instead of the host's own.
 const ANSWERED_BY: &str = "answered_by";
@@ -156,7 +156,7 @@ impl Facts {
             let advice = "the member is healthy, but its gateway cannot connect to it: give the member a certificate that it also accepts from clients";
             return not_asked(refused(&host, format!("{error}\n{advice}")));
         }
-        match etcd::may_be_left(Rules::built_in(), &version.server) {
+        match etcd_rules::may_be_left(Rules::built_in(), &version.server) {
             Err(refusal) => refused(&host, format!("{refusal}\n{error}")),
             Ok(_) => refused(&host, error),
         }

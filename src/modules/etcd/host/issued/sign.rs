@@ -206,7 +206,7 @@ mod tests {
             let (ca, key) = (read("ca.pem"), read("ca.key"));
             let (pem, own) = sign(&ca, &key, &subject, Timestamp::now()).unwrap();
             assert!(Tls::is_pair(pem.as_bytes(), own.as_bytes()) && Tls::takes_client(ca.as_bytes(), pem.as_bytes()));
-            let found = crate::etcd::certificates(pem.as_bytes()).unwrap().remove(0);
+            let found = crate::etcd_rules::certificates(pem.as_bytes()).unwrap().remove(0);
             assert_eq!(found.common_name.as_deref(), Some("Jörg, etcd1"), "{kind}");
             assert_eq!((found.names.len(), found.addresses.len()), (1, 2), "{kind}");
             std::fs::write(folder.path().join("new.pem"), &pem).unwrap();
@@ -217,7 +217,7 @@ mod tests {
             );
             openssl(folder.path(), &["pkey", "-check", "-noout", "-in", "new.key"]);
             let (unnamed, _) = sign(&ca, &key, &Subject::default(), Timestamp::now()).unwrap();
-            assert_eq!(crate::etcd::certificates(unnamed.as_bytes()).unwrap()[0].common_name, None);
+            assert_eq!(crate::etcd_rules::certificates(unnamed.as_bytes()).unwrap()[0].common_name, None);
             assert!(sign(&ca, "no key", &subject, Timestamp::now()).is_err());
             assert!(sign("no certificate", &key, &subject, Timestamp::now()).is_err());
         }

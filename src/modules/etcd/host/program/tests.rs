@@ -2,9 +2,10 @@ use std::path::Path;
 use std::process::{Child, Command};
 use std::sync::Arc;
 
-use super::*;
 use crate::remote::RemoteHost;
 use crate::transport::LocalSession;
+
+use super::*;
 
 /// This machine, with a program that has etcd's mark and only sleeps.
 struct Bench {
@@ -134,7 +135,7 @@ async fn a_replaced_program_still_belongs_to_its_unit() {
 #[tokio::test]
 async fn a_script_that_starts_etcd_is_distinguished_from_a_program() {
     let bench = Bench::new();
-    crate::remote::tests::install(
+    crate::program::install(
         "/dev/stdin",
         Path::new(&bench.at("start")),
         &format!("#!/bin/sh\nexec {} 60\n", bench.at("etcd")),

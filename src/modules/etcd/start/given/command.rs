@@ -1,6 +1,6 @@
 //! Finds where the flags of a command are set: in its own words, or in the values of variables that it uses.
 
-use crate::etcd::{By, Flags, Said, Shape, Spoken, spoken};
+use crate::etcd_rules::{By, Flags, Said, Shape, Spoken, spoken};
 use crate::remote::{Expanded, expanded, pieces, split_variable, variables_in, whole_variable};
 
 use super::{Given, Parts, Set, SetOption, Stands};

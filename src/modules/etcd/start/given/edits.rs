@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use crate::etcd::{Becomes, Said, variable_of_option};
+use crate::etcd::host::config_file::with_key;
+use crate::etcd_rules::{Becomes, Said, variable_of_option};
 use crate::remote::{Patch, RemotePath, WordEdit, WordPlace, longer, patched, pieces, renamed, with_words};
 
 use super::vendors::Settings;
 use super::{File, Given, Parts, Set, Stands};
-use crate::modules::etcd::host::config_file::with_key;
 
 /// The edits of the texts.
 #[derive(Default)]

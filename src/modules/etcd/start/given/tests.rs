@@ -1,8 +1,9 @@
-use super::*;
-use crate::remote::{other_commands, variables_in};
-
 mod in_variables;
 mod vendors;
+
+use crate::remote::{other_commands, variables_in};
+
+use super::*;
 
 const UNIT: &str = "/etc/systemd/system/etcd.service";
 const ENV: &str = "/etc/default/etcd";

@@ -1,6 +1,6 @@
 //! Describes the changes to an option.
 
-use crate::etcd::{Becomes, By, Said, variable_of_option};
+use crate::etcd_rules::{Becomes, By, Said, variable_of_option};
 
 /// Returns the name of an option as it is written.
 pub(super) fn name(said: &Said) -> String {

@@ -4,8 +4,9 @@
 //! something, and its `results`. `$` begins a call, in which `~` and `^` stand for a newline and a tab; lines of its output follow with `1` in front of them,
 //! those of its errors with `2`, and `=>` has the exit code.
 
+use crate::tests::Bench;
+
 use super::super::*;
-use crate::modules::tests::Bench;
 
 const RECORDED: &str = include_str!("recorded.txt");
 

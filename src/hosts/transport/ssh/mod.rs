@@ -1,0 +1,28 @@
+//! SSH connections; the only module that uses russh.
+
+mod addresses;
+mod agent;
+mod config;
+mod connector;
+mod dial;
+mod exec;
+mod jump;
+mod key_file;
+mod known_hosts;
+mod leash;
+mod link;
+mod login;
+mod names;
+pub mod options;
+mod quick_ack;
+mod refusals;
+mod route;
+mod route_choice;
+mod watcher;
+
+pub use connector::{SshConnector, SshOptions};
+#[doc(hidden)]
+pub use jump::JumpText;
+pub use key_file::Ask;
+#[doc(hidden)]
+pub use known_hosts::{hashed_name, names_host};

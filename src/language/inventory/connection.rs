@@ -1,0 +1,342 @@
+//! Reads from a host's rendered variables how to reach the host, and as which user to act there.
+//!
+//! Several variables mean the same thing, such as `ansible_user` and `ansible_ssh_user`. As in Ansible, the one that comes later in
+//! a fixed order of names counts, regardless of the precedence level on which it is set (ansible-core 2.21,
+//! `config/manager.py:_loop_entries`): a group's `ansible_ssh_user` beats a host's own `ansible_user`.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use indexmap::IndexMap;
+use secrecy::SecretString;
+use serde_json::Value;
+
+use super::{address, names, written_path};
+
+mod jump;
+
+pub use jump::Jump;
+#[doc(hidden)]
+pub use jump::{SshArguments, from_args as ssh_arguments};
+
+/// The variable with fallback routes to a host, which are tried if the jump hosts of the first route are unreachable.
+///
+/// OpenSSH has nothing like it: a comma in its `ProxyJump` means one route through two hosts.
+pub const FALLBACK_JUMPS: &str = "quorate_fallback_jumps";
+/// The prefix that misspellings of [`FALLBACK_JUMPS`] most likely have.
+const FALLBACK: &str = "quorate_fallback";
+
+/// The maximum number of fallback routes to one host.
+///
+/// Each route that does not answer costs a connect timeout, and four are more than anyone has.
+const MOST_ROUTES: usize = 4;
+
+/// The longest connect timeout that is accepted as intended: one hour.
+const LONGEST_TIMEOUT_S: u64 = 3600;
+
+/// Where a host is and how to log in there.
+#[derive(Debug)]
+pub struct ConnectionVars {
+    /// Host name or IP address; always ASCII, and never anything that a program could take for an option.
+    pub address: String,
+    /// TCP port, if one is set.
+    pub port: Option<u16>,
+    /// Login name, if one is set.
+    pub user: Option<String>,
+    /// Private key file, with a leading `~/` replaced by the home folder.
+    pub identity: Option<PathBuf>,
+    /// Login password, if one is set.
+    pub password: Option<SecretString>,
+    /// Whether the host is this machine, so that no connection is made.
+    pub local: bool,
+    /// The jump hosts in order; `None` leaves them to `~/.ssh/config`, and an empty list means none.
+    pub jumps: Option<Vec<Jump>>,
+    /// The fallback routes, each with its jump hosts in order.
+    pub fallbacks: Vec<Vec<Jump>>,
+    /// The connect timeout, if one is set.
+    pub timeout: Option<Duration>,
+    /// The user to become, and how.
+    pub escalation: Escalation,
+}
+
+/// The `become` variables; the play and the command line decide about those that are not set.
+#[derive(Debug, Default)]
+pub struct Escalation {
+    /// `ansible_become`
+    pub enabled: Option<bool>,
+    /// `ansible_become_user`
+    pub user: Option<String>,
+    /// `ansible_become_password`
+    pub password: Option<SecretString>,
+    /// `ansible_become_method`; only `sudo` is supported.
+    pub method: Option<String>,
+}
+
+/// A connection variable that can't be used.
+#[derive(Debug, thiserror::Error)]
+#[error("host `{host}`: `{key}`: {message}")]
+pub struct ConnectionFault {
+    /// The inventory name of the host.
+    pub host: String,
+    /// The variable, with a place in [`Inventory::host_var`](super::Inventory::host_var), or `inventory_hostname` for the host's name.
+    pub key: String,
+    /// The index of the faulty item, if the variable is a list and one item is wrong.
+    pub item: Option<usize>,
+    /// What is wrong.
+    pub message: String,
+    /// What to do.
+    pub help: Option<String>,
+}
+
+/// Returns whether a variable determines how a host is reached.
+#[must_use]
+pub fn is_meant_by(name: &str) -> bool {
+    name.starts_with("ansible_") || name.starts_with(FALLBACK)
+}
+
+/// Reads the connection variables of a host; `vars` are its merged variables with their templates rendered.
+///
+/// # Errors
+/// The first variable that is invalid, or that asks for something that quorate does not support: another connection or become
+/// method, an unsupported SSH option that would change the connection, or no host key checking.
+pub fn from_vars(host: &str, vars: &IndexMap<String, Value>) -> Result<ConnectionVars, ConnectionFault> {
+    let reader = VariablesReader { host, vars };
+    let local = reader.local()?;
+    reader.host_key_checks()?;
+    let arguments = reader.arguments()?;
+    Ok(ConnectionVars {
+        address: reader.address(local)?,
+        port: reader.port()?.or_else(|| arguments.port.as_deref().and_then(address::port_from)),
+        user: reader.user(&["ansible_user", "ansible_ssh_user"])?.or(arguments.user),
+        identity: reader.identity()?.or(arguments.identity.as_deref().map(at_home)),
+        password: reader.secret(&["ansible_password", "ansible_ssh_pass", "ansible_ssh_password"])?,
+        local,
+        jumps: arguments.jumps,
+        fallbacks: reader.fallbacks()?,
+        timeout: reader.timeout()?.or_else(|| arguments.timeout.as_deref().and_then(seconds)),
+        escalation: reader.escalation()?,
+    })
+}
+
+/// Returns the settings in a host's variables that ask to trust any host key. They are never obeyed.
+#[must_use]
+pub fn unchecked(host: &str, vars: &IndexMap<String, Value>) -> Vec<String> {
+    let reader = VariablesReader { host, vars };
+    let off = reader.host_key_checks().ok().flatten().map(str::to_owned);
+    let options = reader.arguments().map(|arguments| arguments.unchecked).unwrap_or_default();
+    off.into_iter().chain(options).collect()
+}
+
+/// Replaces a leading `~/` with the home folder; a relative path stays relative.
+fn at_home(path: &str) -> PathBuf {
+    written_path(Path::new(""), path)
+}
+
+fn seconds(text: &str) -> Option<Duration> {
+    text.parse().ok().filter(|seconds| (1..=LONGEST_TIMEOUT_S).contains(seconds)).map(Duration::from_secs)
+}
+
+struct VariablesReader<'v> {
+    host: &'v str,
+    vars: &'v IndexMap<String, Value>,
+}
+
+impl<'v> VariablesReader<'v> {
+    /// Returns the last of these names that is set, with its value; null counts as not set.
+    fn last_set(&self, keys: &[&'static str]) -> Option<(&'static str, &'v Value)> {
+        keys.iter().rev().find_map(|key| Some((*key, self.vars.get(*key).filter(|value| !value.is_null())?)))
+    }
+
+    fn fault(&self, key: &str, message: impl Into<String>) -> ConnectionFault {
+        ConnectionFault {
+            host: self.host.to_owned(),
+            key: key.to_owned(),
+            item: None,
+            message: message.into(),
+            help: None,
+        }
+    }
+
+    /// Returns the text of a value; a number becomes its digits.
+    fn text(&self, key: &str, value: &Value) -> Result<String, ConnectionFault> {
+        match value {
+            Value::String(text) => Ok(text.clone()),
+            Value::Number(number) => Ok(number.to_string()),
+            _ => Err(self.fault(key, "must be text")),
+        }
+    }
+
+    fn local(&self) -> Result<bool, ConnectionFault> {
+        let Some((key, value)) = self.last_set(&["ansible_connection"]) else { return Ok(false) };
+        match self.text(key, value)?.as_str() {
+            "local" | "ansible.builtin.local" => Ok(true),
+            "ssh" | "smart" | "paramiko" | "paramiko_ssh" | "ansible.builtin.ssh" => Ok(false),
+            other => {
+                let message = format!("connection `{}` is not supported", names::visible(other));
+                Err(ConnectionFault { help: Some("supported: `ssh`, `local`".into()), ..self.fault(key, message) })
+            }
+        }
+    }
+
+    /// Returns the variable that turns the checks of host keys off, if one does.
+    fn host_key_checks(&self) -> Result<Option<&'static str>, ConnectionFault> {
+        let keys = ["ansible_host_key_checking", "ansible_ssh_host_key_checking"];
+        let Some((key, value)) = self.last_set(&keys) else { return Ok(None) };
+        Ok((!self.truth(key, value)?).then_some(key))
+    }
+
+    fn address(&self, local: bool) -> Result<String, ConnectionFault> {
+        let (key, address) = match self.last_set(&["ansible_host", "ansible_ssh_host"]) {
+            Some((key, Value::String(address))) => (key, address.as_str()),
+            Some((key, _)) => return Err(self.fault(key, "must be text, in quotes if it looks like a number")),
+            None => ("inventory_hostname", self.host),
+        };
+        match names::address_fault(address) {
+            Some(fault) if !local => Err(self.fault(key, fault)),
+            _ => Ok(address.to_owned()),
+        }
+    }
+
+    fn port(&self) -> Result<Option<u16>, ConnectionFault> {
+        let Some((key, value)) = self.last_set(&["ansible_port", "ansible_ssh_port"]) else { return Ok(None) };
+        let text = self.text(key, value)?;
+        let port = address::port_from(&text);
+        port.map(Some).ok_or_else(|| {
+            let message = format!("`{}` is not a port", names::visible(&text));
+            ConnectionFault {
+                help: Some("a port is a decimal number from 1 to 65535".into()),
+                ..self.fault(key, message)
+            }
+        })
+    }
+
+    fn user(&self, keys: &[&'static str]) -> Result<Option<String>, ConnectionFault> {
+        let Some((key, value)) = self.last_set(keys) else { return Ok(None) };
+        let user = self.text(key, value)?;
+        match names::user_fault(&user) {
+            Some(fault) => Err(self.fault(key, fault)),
+            None => Ok(Some(user)),
+        }
+    }
+
+    fn identity(&self) -> Result<Option<PathBuf>, ConnectionFault> {
+        let keys = ["ansible_private_key_file", "ansible_ssh_private_key_file"];
+        let Some((key, value)) = self.last_set(&keys) else { return Ok(None) };
+        let path = self.text(key, value)?;
+        if path.is_empty() || path.contains('\0') {
+            return Err(self.fault(key, "not a file path"));
+        }
+        Ok(Some(at_home(&path)))
+    }
+
+    fn secret(&self, keys: &[&'static str]) -> Result<Option<SecretString>, ConnectionFault> {
+        let Some((key, value)) = self.last_set(keys) else { return Ok(None) };
+        Ok(Some(self.text(key, value)?.into()))
+    }
+
+    /// Reads the variables with SSH options; the first one that sets an option counts, because its options come first for ssh(1).
+    fn arguments(&self) -> Result<SshArguments, ConnectionFault> {
+        let mut said = SshArguments::default();
+        for key in ["ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"] {
+            let Some((key, value)) = self.last_set(&[key]) else { continue };
+            let found = jump::from_args(&self.text(key, value)?).map_err(|message| self.fault(key, message))?;
+            let wrong =
+                |what: &str, value: &str| self.fault(key, format!("`{}` is not a {what}", names::visible(value)));
+            if let Some(port) = found.port.as_deref().filter(|port| address::port_from(port).is_none()) {
+                return Err(wrong("port", port));
+            }
+            if let Some(fault) = found.user.as_deref().and_then(names::user_fault) {
+                return Err(self.fault(key, fault));
+            }
+            if let Some(timeout) = found.timeout.as_deref().filter(|timeout| seconds(timeout).is_none()) {
+                return Err(wrong("whole number of seconds from 1 to 3600", timeout));
+            }
+            said = SshArguments {
+                jumps: said.jumps.or(found.jumps),
+                user: said.user.or(found.user),
+                port: said.port.or(found.port),
+                identity: said.identity.or(found.identity),
+                timeout: said.timeout.or(found.timeout),
+                unchecked: said.unchecked.into_iter().chain(found.unchecked).collect(),
+            };
+        }
+        Ok(said)
+    }
+
+    fn fallbacks(&self) -> Result<Vec<Vec<Jump>>, ConnectionFault> {
+        if let Some(odd) = self.vars.keys().find(|key| key.starts_with(FALLBACK) && *key != FALLBACK_JUMPS) {
+            let help = Some(format!("did you mean `{FALLBACK_JUMPS}`?"));
+            return Err(ConnectionFault { help, ..self.fault(odd, "there is no such variable") });
+        }
+        let Some((key, value)) = self.last_set(&[FALLBACK_JUMPS]) else { return Ok(Vec::new()) };
+        let Value::Array(items) = value else {
+            let help =
+                "`[bastion2, \"ops@bastion3:2222\"]`; an item with a comma is one route through two hosts".to_owned();
+            let fault = self.fault(key, "must be a list of jump hosts, each written as for `ssh -J`");
+            return Err(ConnectionFault { help: Some(help), ..fault });
+        };
+        let mut routes: Vec<Vec<Jump>> = Vec::new();
+        for (number, item) in items.iter().enumerate() {
+            let wrong = |message: String| ConnectionFault { item: Some(number), ..self.fault(key, message) };
+            let text =
+                item.as_str().ok_or_else(|| wrong("each item must be text, written as for `ssh -J`".to_owned()))?;
+            let route = jump::from_route(text).map_err(wrong)?;
+            if routes.contains(&route) {
+                return Err(wrong(format!("`{}` is listed twice", names::visible(text))));
+            }
+            if number == MOST_ROUTES {
+                return Err(wrong(format!("more than {MOST_ROUTES} fallback routes")));
+            }
+            routes.push(route);
+        }
+        Ok(routes)
+    }
+
+    fn timeout(&self) -> Result<Option<Duration>, ConnectionFault> {
+        let Some((key, value)) = self.last_set(&["ansible_timeout", "ansible_ssh_timeout"]) else { return Ok(None) };
+        let message = format!("a timeout must be a whole number of seconds from 1 to {LONGEST_TIMEOUT_S}");
+        seconds(&self.text(key, value)?).map(Some).ok_or_else(|| self.fault(key, message))
+    }
+
+    fn escalation(&self) -> Result<Escalation, ConnectionFault> {
+        let enabled = match self.last_set(&["ansible_become"]) {
+            Some((key, value)) => Some(self.truth(key, value)?),
+            None => None,
+        };
+        self.accept_only(&["ansible_become_exe", "ansible_sudo_exe"], &["sudo"])?;
+        self.accept_only(&["ansible_become_flags", "ansible_sudo_flags"], &["", "-H -S -n", "-H -S"])?;
+        Ok(Escalation {
+            enabled,
+            user: self.user(&["ansible_become_user", "ansible_sudo_user"])?,
+            password: self.secret(&["ansible_become_password", "ansible_become_pass", "ansible_sudo_pass"])?,
+            method: self.accept_only(&["ansible_become_method"], &["sudo", "ansible.builtin.sudo"])?,
+        })
+    }
+
+    /// Reads a value that must be one of a few.
+    fn accept_only(&self, keys: &[&'static str], values: &[&str]) -> Result<Option<String>, ConnectionFault> {
+        let Some((key, value)) = self.last_set(keys) else { return Ok(None) };
+        let text = self.text(key, value)?;
+        if values.contains(&text.as_str()) {
+            return Ok(Some(text));
+        }
+        let message = format!("`{}` is not supported", names::visible(&text));
+        let values: Vec<String> =
+            values.iter().filter(|value| !value.is_empty()).map(|value| format!("`{value}`")).collect();
+        let help = format!("supported: {}", values.join(", "));
+        Err(ConnectionFault { help: Some(help), ..self.fault(key, message) })
+    }
+
+    /// Reads a bool, or one of the words that Ansible accepts for it (ansible-core 2.21, `convert_bool.py`).
+    fn truth(&self, key: &str, value: &Value) -> Result<bool, ConnectionFault> {
+        let word = match value {
+            Value::Bool(truth) => return Ok(*truth),
+            other => self.text(key, other)?,
+        };
+        let wrong = || self.fault(key, format!("`{}` is neither true nor false", names::visible(&word)));
+        super::truth(&word).ok_or_else(wrong)
+    }
+}
+
+#[cfg(test)]
+mod tests;

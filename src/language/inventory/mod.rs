@@ -1,0 +1,47 @@
+//! Inventories: hosts, groups and their variables as the operator wrote them, read as Ansible reads them.
+
+mod address;
+pub mod connection;
+mod dynamic;
+mod encoding;
+mod entry;
+mod file;
+mod glob;
+mod groups;
+mod hosts;
+mod ini;
+mod literal;
+#[doc(hidden)]
+pub mod looks;
+mod masked;
+mod names;
+mod node;
+#[doc(hidden)]
+pub mod python;
+mod range;
+mod scalar;
+mod source;
+mod tags;
+mod truth;
+mod vars_files;
+mod vault;
+mod words;
+mod written_path;
+mod yaml;
+
+pub use encoding::{read_text, text_of};
+pub use file::InventoryError;
+#[doc(hidden)]
+pub use glob::matches;
+#[doc(hidden)]
+pub use groups::kind;
+pub use hosts::growth::Growth;
+pub use hosts::load::Sources;
+pub use hosts::pattern::{Limit, PatternError, UnknownNames};
+pub use hosts::{Host, Inventory, Vars, Warning};
+pub use node::{Entry, Node, NodeValue, ScalarStyle};
+pub use source::{Place, Problem, Source, nearest};
+pub use truth::truth;
+pub use vault::{DEFAULT_ID, Vault, VaultError, VaultKey, VaultKeys, is_encrypted};
+pub use written_path::written_path;
+pub use yaml::{from_yaml, from_yaml_all};

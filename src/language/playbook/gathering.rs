@@ -1,0 +1,45 @@
+//! How a play gathers facts: `gather_subset:`, `gather_timeout:` and `fact_path:`, and the task that they are for.
+
+use crate::inventory::{Entry, Node, NodeValue, Place, ScalarStyle};
+
+use super::{Directives, LoopControl, Task};
+
+/// The first task of a play that gathers facts.
+#[derive(Clone, Debug, Default)]
+pub struct Gathering {
+    /// The arguments of the task, as the play's keywords give them.
+    pub arguments: Vec<Entry>,
+    /// The task. There is none before the run is prepared, and none in a play that gathers no facts.
+    pub task: Option<Box<Task>>,
+}
+
+impl Gathering {
+    /// Creates the task of a play that begins at `place`. It runs whatever tags are chosen, unless the play has tags of its own.
+    #[doc(hidden)]
+    pub fn begin(&mut self, place: &Place, has_tags: bool) {
+        let name = NodeValue::String("Gathering Facts".to_owned(), ScalarStyle::Quoted);
+        let tags = if has_tags { Vec::new() } else { vec!["always".to_owned()] };
+        self.task = Some(Box::new(Task {
+            place: place.clone(),
+            name: Some(Node::new(place, name)),
+            module: "gather_facts".to_owned(),
+            module_place: place.clone(),
+            missing: None,
+            args: Node::new(place, NodeValue::Mapping(self.arguments.clone())),
+            directives: Directives { tags, ..Directives::default() },
+            register: None,
+            r#loop: None,
+            with_items: false,
+            loop_control: LoopControl::default(),
+            until: Vec::new(),
+            retries: None,
+            delay: None,
+            changed_when: None,
+            failed_when: None,
+            include: None,
+            lookup: None,
+            r#async: None,
+            poll: None,
+        }));
+    }
+}

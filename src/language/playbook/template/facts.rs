@@ -1,0 +1,273 @@
+//! Finds the facts in a text that `setup` gathers from a host.
+
+use std::ops::Range;
+
+use super::tokens::{Kind, Token};
+
+/// The prefix of facts that are variables of their own.
+const PREFIX: &str = "ansible_";
+/// The dictionary of all facts.
+const ALL: &str = "ansible_facts";
+/// The host's own facts, which keep their prefix in the dictionary.
+const OWN: &str = "ansible_local";
+/// Entries of the dictionary that have no prefix anywhere.
+const WITHOUT_PREFIX: [&str; 3] = ["discovered_interpreter_python", "gather_subset", "module_setup"];
+
+/// The names of the facts of `setup`, without `ansible_`. Each interface is a fact too.
+#[doc(hidden)]
+pub const GATHERED: &[&str] = &[
+    "all_ipv4_addresses",
+    "all_ipv6_addresses",
+    "apparmor",
+    "architecture",
+    "bios_date",
+    "bios_vendor",
+    "bios_version",
+    "board_asset_tag",
+    "board_name",
+    "board_serial",
+    "board_vendor",
+    "board_version",
+    "chassis_asset_tag",
+    "chassis_serial",
+    "chassis_vendor",
+    "chassis_version",
+    "cmdline",
+    "date_time",
+    "default_ipv4",
+    "default_ipv6",
+    "device_links",
+    "devices",
+    "distribution",
+    "distribution_cpe_name",
+    "distribution_file_parsed",
+    "distribution_file_path",
+    "distribution_file_variety",
+    "distribution_major_version",
+    "distribution_minor_version",
+    "distribution_release",
+    "distribution_version",
+    "dns",
+    "domain",
+    "effective_group_id",
+    "effective_user_id",
+    "env",
+    "fibre_channel_wwn",
+    "fips",
+    "form_factor",
+    "fqdn",
+    "hostname",
+    "hostnqn",
+    "interfaces",
+    "is_chroot",
+    "iscsi_iqn",
+    "kernel",
+    "kernel_version",
+    "loadavg",
+    "local",
+    "locally_reachable_ips",
+    "lsb",
+    "lvm",
+    "machine",
+    "machine_id",
+    "memfree_mb",
+    "memory_mb",
+    "memtotal_mb",
+    "mounts",
+    "nodename",
+    "os_family",
+    "pkg_mgr",
+    "proc_cmdline",
+    "processor",
+    "processor_cores",
+    "processor_count",
+    "processor_nproc",
+    "processor_threads_per_core",
+    "processor_vcpus",
+    "product_name",
+    "product_serial",
+    "product_uuid",
+    "product_version",
+    "python",
+    "python_version",
+    "real_group_id",
+    "real_user_id",
+    "selinux",
+    "selinux_python_present",
+    "service_mgr",
+    "ssh_host_key_dsa_public",
+    "ssh_host_key_dsa_public_keytype",
+    "ssh_host_key_ecdsa_public",
+    "ssh_host_key_ecdsa_public_keytype",
+    "ssh_host_key_ed25519_public",
+    "ssh_host_key_ed25519_public_keytype",
+    "ssh_host_key_rsa_public",
+    "ssh_host_key_rsa_public_keytype",
+    "swapfree_mb",
+    "swaptotal_mb",
+    "system",
+    "system_capabilities",
+    "system_capabilities_enforced",
+    "system_vendor",
+    "uptime_seconds",
+    "user_dir",
+    "user_gecos",
+    "user_gid",
+    "user_id",
+    "user_shell",
+    "user_uid",
+    "userspace_architecture",
+    "userspace_bits",
+    "virtualization_role",
+    "virtualization_tech_guest",
+    "virtualization_tech_host",
+    "virtualization_type",
+];
+
+/// The beginnings of common names of interfaces, before their numbers.
+const INTERFACES: &[&str] = &[
+    "bond", "br", "cni", "docker", "em", "eno", "enp", "ens", "enx", "eth", "flannel_", "ib", "p", "tap", "team",
+    "tun", "tunl", "virbr", "vlan", "vmbr", "wg", "wlan", "wlp",
+];
+
+/// What only interfaces have: a fact with one of these entries is an interface, whatever its name.
+const OF_INTERFACES: [&str; 7] = ["ipv4", "ipv4_secondaries", "ipv6", "macaddress", "mtu", "pciid", "promisc"];
+
+/// Whether `setup` gathers a fact with this name, which has no `ansible_`.
+#[doc(hidden)]
+pub fn is_fact(name: &str) -> bool {
+    let is_numbered =
+        |first: &&str| name.strip_prefix(*first).is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()));
+    GATHERED.binary_search(&name).is_ok() || name == "lo" || INTERFACES.iter().any(is_numbered)
+}
+
+/// One use of a fact in a text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct FactUse {
+    /// The variable, or `ansible_facts.NAME`.
+    pub written: String,
+    /// Its name in `ansible_facts`.
+    pub(crate) fact: String,
+    pub(crate) range: Range<usize>,
+    /// Whether `setup` gathers it.
+    pub is_gathered: bool,
+    /// Whether the text asks for it with `get`, which returns nothing for a fact that is missing.
+    pub(crate) is_optional: bool,
+}
+
+/// Returns each fact of `setup` that a text names, and each entry of `ansible_facts`.
+pub(super) fn facts(cut: &[Token<'_>]) -> Vec<FactUse> {
+    (0..cut.len()).filter_map(|at| one(cut, at)).collect()
+}
+
+fn one(cut: &[Token<'_>], at: usize) -> Option<FactUse> {
+    let token = cut.get(at)?;
+    let word = |at: usize| cut.get(at).map_or("", |token| token.text);
+    let before = at.checked_sub(1).map_or("", word);
+    let name = match token.kind {
+        Kind::Name => token.text,
+        // `hostvars[host]['ansible_hostname']`
+        Kind::Text if before == "[" && word(at + 1) == "]" => inner(token.text),
+        _ => return None,
+    };
+    let after = if token.kind == Kind::Text { at + 2 } else { at + 1 };
+    if name != ALL {
+        // A name before `=` or `:` is that of an argument or a key.
+        let is_used = !matches!(word(at + 1), "=" | ":") && before != "|";
+        let fact = name.strip_prefix(PREFIX).filter(|_| is_used)?;
+        let is_gathered = is_fact(fact) || OF_INTERFACES.contains(&entry(cut, after).0);
+        let (written, range) = (name.to_owned(), token.range.clone());
+        let found = FactUse { written, fact: fact.to_owned(), range, is_gathered, is_optional: false };
+        return Some(found).filter(|_| is_gathered);
+    }
+    let is_optional = (word(after), word(after + 1), word(after + 2)) == (".", "get", "(");
+    let (fact, length) = if is_optional { (inner(word(after + 3)), 5) } else { entry(cut, after) };
+    if fact.is_empty() {
+        return None;
+    }
+    let is_gathered = match fact {
+        OWN => true,
+        "local" => false,
+        _ => is_fact(fact) || WITHOUT_PREFIX.contains(&fact) || OF_INTERFACES.contains(&entry(cut, after + length).0),
+    };
+    let end = cut.get(after + 1).map_or(token.range.end, |token| token.range.end);
+    let (written, range) = (format!("{ALL}.{fact}"), token.range.start..end);
+    Some(FactUse { written, fact: fact.to_owned(), range, is_gathered, is_optional })
+}
+
+/// Returns the entry of a dictionary that is named from a token on, as in `.name` or `['name']`, and the number of its tokens.
+fn entry<'t>(cut: &[Token<'t>], at: usize) -> (&'t str, usize) {
+    let word = |at: usize| cut.get(at).map_or("", |token| token.text);
+    match (word(at), word(at + 1), word(at + 2)) {
+        // This is a method of the dictionary, not an entry.
+        (".", _, "(") => ("", 0),
+        (".", name, _) => (name, 2),
+        ("[", text, "]") => (inner(text), 3),
+        _ => ("", 0),
+    }
+}
+
+/// Returns the text between quotes, or nothing if there are no quotes.
+fn inner(text: &str) -> &str {
+    let quoted = |quote: char| text.strip_prefix(quote)?.strip_suffix(quote);
+    quoted('\'').or_else(|| quoted('"')).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tokens::tokens;
+    use super::*;
+
+    #[test]
+    fn facts_are_found_in_every_notation() {
+        let found = |text: &str| facts(&tokens(text, true)).into_iter().map(|found| found.fact).collect::<Vec<_>>();
+        for text in [
+            "ansible_facts.os_family == 'Debian'",
+            "ansible_facts['os_family'] | default('x')",
+            "ansible_facts.get(\"os_family\")",
+            "ansible_os_family is defined",
+            "hostvars[h].ansible_os_family",
+            "hostvars['n1']['ansible_os_family']",
+            "hostvars['n1']['ansible_facts']['os_family']",
+            "hostvars.n1.ansible_facts.os_family",
+        ] {
+            assert_eq!(found(text), ["os_family"], "{text}");
+        }
+        assert_eq!(found("ansible_facts.etcd.pid"), ["etcd"]);
+        for text in [
+            "ansible_facts",
+            "ansible_facts.keys()",
+            "ansible_facts[name]",
+            "ansible_user",
+            "ansible_host",
+            "'ansible_fqdn'",
+        ] {
+            assert_eq!(found(text), [""; 0], "{text}");
+        }
+        let FactUse { written, range, .. } = facts(&tokens("a {{ ansible_facts['fqdn'] }}", false)).remove(0);
+        assert_eq!((written.as_str(), range), ("ansible_facts.fqdn", 5..25));
+    }
+
+    #[test]
+    fn interfaces_are_facts_whatever_their_names() {
+        for text in [
+            "ansible_eth0",
+            "ansible_br_ex.mtu",
+            "ansible_enp0s3",
+            "ansible_storage.ipv4.address",
+            "ansible_storage['ipv4']['address']",
+            "ansible_facts.storage.ipv4.address",
+            "ansible_facts['storage']['ipv4']",
+            "hostvars[h]['ansible_storage'].macaddress",
+            "ansible_facts.ansible_local.site",
+        ] {
+            assert!(facts(&tokens(text, true)).iter().any(|found| found.is_gathered), "{text}");
+        }
+        for text in ["ansible_storage", "ansible_facts.storage", "ansible_facts.local.site", "ansible_private_key_file"]
+        {
+            assert!(!facts(&tokens(text, true)).iter().any(|found| found.is_gathered), "{text}");
+        }
+        assert!(GATHERED.is_sorted());
+    }
+}

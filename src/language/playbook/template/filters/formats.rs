@@ -1,0 +1,215 @@
+//! Filters for JSON, YAML, base64 and checksums.
+
+use std::fmt::Write as _;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE};
+use md5::Md5;
+use minijinja::value::{Kwargs, Value};
+use minijinja::{Environment, Error};
+use serde::Serialize;
+use serde_json::Value as Json;
+use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
+use sha1::Sha1;
+use sha2::{Digest, Sha224, Sha256, Sha384, Sha512};
+
+use crate::inventory::{Node, Problem, Source};
+
+use super::super::data::{from_json, sorted, to_json};
+use super::super::yaml;
+use super::text::text;
+use super::{known, wrong};
+
+pub(super) fn add(env: &mut Environment<'static>) {
+    env.add_filter("from_json", |value: &Value| {
+        let fault = |error: serde_json::Error| wrong(format!("not JSON: {error}"));
+        serde_json::from_str::<Json>(&text(value)?).map(|json| from_json(&json)).map_err(fault)
+    });
+    env.add_filter("from_yaml", |value: &Value| from_yaml(value, false));
+    env.add_filter("from_yaml_all", |value: &Value| from_yaml(value, true));
+    env.add_filter("to_json", to_json_text);
+    env.add_filter("tojson", to_json_text);
+    env.add_filter("to_nice_json", to_nice_json);
+    env.add_filter("to_yaml", |value: &Value, options: Kwargs| yaml_text(value, &options, 2, true));
+    env.add_filter("to_nice_yaml", |value: &Value, options: Kwargs| yaml_text(value, &options, 4, false));
+    env.add_filter("b64encode", b64encode);
+    env.add_filter("b64decode", b64decode);
+    env.add_filter("hash", hash);
+    env.add_filter("md5", |value: &Value| hash(value, Some("md5")));
+    for name in ["sha1", "checksum"] {
+        env.add_filter(name, |value: &Value| hash(value, Some("sha1")));
+    }
+    env.add_filter("to_uuid", to_uuid);
+}
+
+/// Reads the only document of a YAML text, or with `all` a list of all documents; a value that is not text is returned as it is.
+fn from_yaml(value: &Value, all: bool) -> Result<Value, Error> {
+    let Some(text) = known(value)?.as_str() else { return Ok(value.clone()) };
+    let source = Source::new("<text>", text);
+    let fault = |problem: Problem| {
+        let (line, col) = problem.place.line_col();
+        wrong(format!("not YAML: {} (line {line}, column {col} of the text)", problem.message))
+    };
+    let data = |node: &Node| from_json(&node.to_json());
+    if all {
+        return Ok(crate::inventory::from_yaml_all(&source).map_err(fault)?.iter().map(data).collect());
+    }
+    crate::inventory::from_yaml(&source).map(|node| data(&node)).map_err(fault)
+}
+
+/// Returns the code of a text encoding: whether each character has 16 bits, the low byte first.
+fn is_wide(options: &Kwargs) -> Result<bool, Error> {
+    match options.get::<Option<&str>>("encoding")?.unwrap_or("utf-8").to_ascii_lowercase().replace('_', "-").as_str() {
+        "utf-8" | "utf8" | "ascii" => Ok(false),
+        "utf-16-le" | "utf-16le" => Ok(true),
+        _ => Err(wrong("the encoding must be utf-8 or utf-16-le")),
+    }
+}
+
+/// `b64encode(encoding='utf-8', urlsafe=false)`.
+fn b64encode(value: &Value, options: Kwargs) -> Result<String, Error> {
+    let (wide, url_safe) = (is_wide(&options)?, options.get::<Option<bool>>("urlsafe")?.unwrap_or(false));
+    options.assert_all_used()?;
+    let text = text(value)?;
+    let bytes = if wide { text.encode_utf16().flat_map(u16::to_le_bytes).collect() } else { text.into_bytes() };
+    Ok(if url_safe { URL_SAFE.encode(bytes) } else { STANDARD.encode(bytes) })
+}
+
+/// `b64decode(encoding='utf-8', urlsafe=false)`.
+fn b64decode(value: &Value, options: Kwargs) -> Result<String, Error> {
+    let (wide, url_safe) = (is_wide(&options)?, options.get::<Option<bool>>("urlsafe")?.unwrap_or(false));
+    options.assert_all_used()?;
+    let text: String = text(value)?.split_whitespace().collect();
+    let bytes = if url_safe { URL_SAFE.decode(text) } else { STANDARD.decode(text) };
+    let bytes = bytes.map_err(|_| wrong("not base64"))?;
+    if wide {
+        let (pairs, _) = bytes.as_chunks::<2>();
+        let units = pairs.iter().map(|pair| u16::from_le_bytes(*pair));
+        let text: Result<String, _> = char::decode_utf16(units).collect();
+        return text.map_err(|_| wrong("the decoded base64 is not UTF-16 text"));
+    }
+    String::from_utf8(bytes).map_err(|_| wrong("the decoded base64 is not UTF-8 text"))
+}
+
+/// `hash('sha1')`: the checksum of a text in hex.
+fn hash(value: &Value, kind: Option<&str>) -> Result<String, Error> {
+    let text = text(value)?;
+    let bytes = match kind.unwrap_or("sha1") {
+        "md5" => Md5::digest(text).to_vec(),
+        "sha1" => Sha1::digest(text).to_vec(),
+        "sha224" => Sha224::digest(text).to_vec(),
+        "sha256" => Sha256::digest(text).to_vec(),
+        "sha384" => Sha384::digest(text).to_vec(),
+        "sha512" => Sha512::digest(text).to_vec(),
+        _ => return Err(wrong("hash takes md5, sha1, sha224, sha256, sha384 or sha512")),
+    };
+    Ok(hex(&bytes))
+}
+
+fn hex(bytes: &[u8]) -> String {
+    let mut hex = String::with_capacity(bytes.len() * 2);
+    for byte in bytes {
+        // Writing to a String can't fail.
+        let _ = write!(hex, "{byte:02x}");
+    }
+    hex
+}
+
+/// `to_uuid(namespace=…)`: the UUID (version 5) of a text in Ansible's namespace or another one.
+fn to_uuid(value: &Value, namespace: Option<&str>, options: Kwargs) -> Result<String, Error> {
+    const ANSIBLE: &str = "361E6D51-FAEC-444A-9079-341386DA8E2E";
+    let namespace = namespace.map_or_else(|| options.get::<Option<&str>>("namespace"), |space| Ok(Some(space)))?;
+    options.assert_all_used()?;
+    let digits = namespace.unwrap_or(ANSIBLE).trim_matches(['{', '}']).replace('-', "");
+    let space = u128::from_str_radix(&digits, 16).ok().filter(|_| digits.len() == 32);
+    let space = space.ok_or_else(|| wrong("to_uuid: the namespace is not a UUID"))?;
+    let digest = Sha1::new().chain_update(space.to_be_bytes()).chain_update(text(value)?).finalize();
+    let bits = digest.iter().take(16).fold(0_u128, |bits, byte| (bits << 8) | u128::from(*byte));
+    let bits = (bits & !(0xf << 76) & !(0x3 << 62)) | (0x5 << 76) | (0x2 << 62);
+    let digits = format!("{bits:032x}");
+    let part = |from: usize, to: usize| digits.get(from..to).unwrap_or_default().to_owned();
+    Ok([part(0, 8), part(8, 12), part(12, 16), part(16, 20), part(20, 32)].join("-"))
+}
+
+/// `to_json(indent=, sort_keys=false)`, with a space after each comma and colon, as in Python.
+fn to_json_text(value: &Value, options: Kwargs) -> Result<String, Error> {
+    let indent = options.get::<Option<usize>>("indent")?;
+    let sort = options.get::<Option<bool>>("sort_keys")?.unwrap_or(false);
+    let ascii = options.get::<Option<bool>>("ensure_ascii")?.unwrap_or(true);
+    options.assert_all_used()?;
+    let json = to_json(known(value)?)?;
+    let json = if sort { sorted(json) } else { json };
+    written(&json, indent, ascii)
+}
+
+/// `to_nice_json(indent=4, sort_keys=true)`.
+fn to_nice_json(value: &Value, options: Kwargs) -> Result<String, Error> {
+    let indent = options.get::<Option<usize>>("indent")?.unwrap_or(4);
+    let sort = options.get::<Option<bool>>("sort_keys")?.unwrap_or(true);
+    let ascii = options.get::<Option<bool>>("ensure_ascii")?.unwrap_or(true);
+    options.assert_all_used()?;
+    let json = to_json(known(value)?)?;
+    let json = if sort { sorted(json) } else { json };
+    written(&json, Some(indent), ascii)
+}
+
+/// Returns a value as JSON on one line, as Python writes it; with `ascii`, all other characters are escaped.
+#[doc(hidden)]
+pub fn json_text(json: &Json, ascii: bool) -> String {
+    written(json, None, ascii).unwrap_or_else(|_| json.to_string())
+}
+
+fn written(json: &Json, indent: Option<usize>, ascii: bool) -> Result<String, Error> {
+    let mut bytes = Vec::new();
+    let spaces = " ".repeat(indent.unwrap_or_default().min(32));
+    let done = match indent {
+        Some(_) => {
+            json.serialize(&mut Serializer::with_formatter(&mut bytes, PrettyFormatter::with_indent(spaces.as_bytes())))
+        }
+        None => json.serialize(&mut Serializer::with_formatter(&mut bytes, Spaced)),
+    };
+    let text =
+        done.ok().and_then(|()| String::from_utf8(bytes).ok()).ok_or_else(|| wrong("not to be written as JSON"))?;
+    if !ascii || text.is_ascii() {
+        return Ok(text);
+    }
+    // Other characters only occur in texts, so each can be replaced in place.
+    let mut made = String::with_capacity(text.len());
+    for c in text.chars() {
+        if c.is_ascii() {
+            made.push(c);
+        } else {
+            for unit in c.encode_utf16(&mut [0; 2]) {
+                let _ = write!(made, "\\u{unit:04x}");
+            }
+        }
+    }
+    Ok(made)
+}
+
+/// A formatter that writes JSON on one line with spaces: `{"a": 1, "b": [2, 3]}`.
+struct Spaced;
+
+impl Formatter for Spaced {
+    fn begin_array_value<W: ?Sized + std::io::Write>(&mut self, writer: &mut W, first: bool) -> std::io::Result<()> {
+        if first { Ok(()) } else { writer.write_all(b", ") }
+    }
+
+    fn begin_object_key<W: ?Sized + std::io::Write>(&mut self, writer: &mut W, first: bool) -> std::io::Result<()> {
+        if first { Ok(()) } else { writer.write_all(b", ") }
+    }
+
+    fn begin_object_value<W: ?Sized + std::io::Write>(&mut self, writer: &mut W) -> std::io::Result<()> {
+        writer.write_all(b": ")
+    }
+}
+
+fn yaml_text(value: &Value, options: &Kwargs, indent: usize, flow_leaves: bool) -> Result<String, Error> {
+    let indent = options.get::<Option<usize>>("indent")?.unwrap_or(indent).clamp(2, 9);
+    let sort = options.get::<Option<bool>>("sort_keys")?.unwrap_or(true);
+    // `width` is accepted but ignored, because lines are never folded here.
+    let _ = options.get::<Option<Value>>("width")?;
+    options.assert_all_used()?;
+    let json = to_json(known(value)?)?;
+    Ok(yaml::written(&if sort { sorted(json) } else { json }, indent, flow_leaves))
+}

@@ -1,0 +1,97 @@
+//! The filters that Ansible adds to Jinja, and Jinja's own where the engine differs from Python.
+
+mod addresses;
+mod collections;
+mod combinations;
+pub(super) mod crypts;
+pub(super) mod dates;
+mod formats;
+mod markup;
+mod numbers;
+pub(super) mod paths;
+mod queries;
+pub(super) mod regexes;
+mod text;
+
+#[doc(hidden)]
+pub use formats::json_text;
+use minijinja::value::{Kwargs, Value};
+use minijinja::{Environment, Error, ErrorKind};
+
+/// Adds all filters to the engine.
+pub(super) fn add(env: &mut Environment<'static>) {
+    env.add_filter("_link", link);
+    env.add_filter("default", default);
+    env.add_filter("d", default);
+    env.add_filter("mandatory", mandatory);
+    env.add_filter("ternary", ternary);
+    numbers::add(env);
+    text::add(env);
+    paths::add(env);
+    regexes::add(env);
+    collections::add(env);
+    formats::add(env);
+    addresses::add(env);
+    combinations::add(env);
+    crypts::add(env);
+    dates::add(env);
+    markup::add(env);
+    queries::add(env);
+}
+
+/// Creates an error for wrong input to a filter.
+fn wrong(what: impl Into<std::borrow::Cow<'static, str>>) -> Error {
+    Error::new(ErrorKind::InvalidOperation, what)
+}
+
+/// Returns a value unless it is undefined.
+fn known(value: &Value) -> Result<&Value, Error> {
+    if value.is_undefined() { Err(Error::from(ErrorKind::UndefinedError)) } else { Ok(value) }
+}
+
+/// One step of a chain before `default` or `is defined`; undefined if any part is.
+fn link(value: &Value, key: &Value) -> Result<Value, Error> {
+    if value.is_undefined() || key.is_undefined() {
+        return Ok(Value::UNDEFINED);
+    }
+    value.get_item(key)
+}
+
+/// `default(value='', boolean=false)`: with `boolean`, it also replaces values that are empty, null or false.
+fn default(value: &Value, other: Option<Value>, boolean: Option<Value>, options: Kwargs) -> Result<Value, Error> {
+    let other = match other {
+        Some(other) => other,
+        None => options.get::<Option<Value>>("default_value")?.unwrap_or_else(|| Value::from("")),
+    };
+    let boolean = match boolean {
+        Some(boolean) => boolean.is_true(),
+        None => options.get::<Option<Value>>("boolean")?.is_some_and(|b| b.is_true()),
+    };
+    options.assert_all_used()?;
+    let missing = value.is_undefined() || (boolean && !value.is_true());
+    Ok(if missing { other } else { value.clone() })
+}
+
+/// `mandatory(msg=none)`: fails if the value is undefined, with the message if there is one.
+fn mandatory(value: &Value, message: Option<String>, options: Kwargs) -> Result<Value, Error> {
+    let message = message.map_or_else(|| options.get::<Option<String>>("msg"), |message| Ok(Some(message)))?;
+    options.assert_all_used()?;
+    match message {
+        Some(message) if value.is_undefined() => Err(wrong(message)),
+        _ => known(value).cloned(),
+    }
+}
+
+/// `ternary(yes, no, null=no)`.
+fn ternary(value: &Value, yes: Value, no: Value, null: Option<Value>, options: Kwargs) -> Result<Value, Error> {
+    let null = match null {
+        Some(null) => Some(null),
+        None => options.get::<Option<Value>>("none_val")?,
+    };
+    options.assert_all_used()?;
+    match null {
+        Some(null) if known(value)?.is_none() => Ok(null),
+        _ if known(value)?.is_true() => Ok(yes),
+        _ => Ok(no),
+    }
+}
