@@ -14,11 +14,11 @@ mod system;
 pub mod table;
 #[cfg(test)]
 mod tests;
+mod writing;
 
 use quorate_hosts::{remote, transport};
 use quorate_language::{ansible, inventory, playbook};
 use quorate_record::events;
-mod writing;
 
 #[doc(hidden)]
 pub use contract::call::NOT_ASKED;

@@ -1,6 +1,7 @@
 //! The guard of a rolling play: it decides which host is next, and whether it may be touched.
 
 mod all;
+mod built_in;
 pub(crate) mod carriers;
 pub(crate) mod jobs;
 mod last_words;
@@ -25,6 +26,7 @@ use crate::transport::BoxFuture;
 use crate::{Failure, Fleet};
 
 pub use all::AllGuards;
+pub use built_in::GUARDS;
 pub(crate) use last_words::last_words;
 
 /// The name of the lock on the hosts of a cluster while a run works on it. It is one lock for all systems, so that a host with members of several
@@ -274,9 +276,6 @@ pub trait AnyTask: Send + Sync {
 /// The guards, by their names in `rolling.guard:`.
 #[derive(Clone, Copy)]
 pub struct Guards(pub &'static [(&'static str, &'static dyn Guard)]);
-
-/// All guards; add a line here for a new one.
-pub const GUARDS: Guards = Guards(&[("etcd", &crate::etcd::EtcdGuard)]);
 
 impl Guards {
     /// Finds a guard by name.

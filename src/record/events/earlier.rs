@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
-use super::{Cause, Kind, Margin, Phase, Seen, Status};
+use super::{Cause, Kind, Margin, Phase, Status};
 
 /// Returns an event with the fields that older journals lack, as far as its sentences give them. Fields that the event has stay as they are.
 ///
@@ -71,12 +71,11 @@ pub(super) fn margin_in(reason: &str) -> Option<Margin> {
     Margin::narrowest(clauses.map(margin_in_clause))
 }
 
-/// Returns the numbers for the permissions of a run whose reasons name none, from its clusters as it saw them at its end. Drained members were out one
+/// Returns the numbers for the permissions of a run whose reasons name none, from the size of its smallest cluster. Drained members were out one
 /// at a time; those that went first, and those that were out at the end, may have been out together.
-pub(crate) fn margin_by_clusters(reasons: &[String], clusters: &[Seen]) -> Option<Margin> {
-    let members = usize::try_from(clusters.iter().map(|seen| seen.members).min()?).ok()?;
+pub(crate) fn margin_by_clusters(reasons: &[String], members: usize, out_at_end: usize) -> Option<Margin> {
     let not_drained = reasons.iter().filter(|reason| !reason.contains("drained; all others are healthy")).count();
-    let out_at_end: usize = clusters.iter().map(|seen| seen.out.len()).sum();
+
     let out = if not_drained == 0 { 1 } else { not_drained + out_at_end };
     let margin = Margin { left: members.saturating_sub(out), quorum: members / 2 + 1 };
     // That is the worst case, so it only shows that the quorum held.

@@ -195,7 +195,7 @@ fn served(state: &State, events: &[Event], down: &[Downtime]) -> String {
             format!("not known: the guard was not asked about a stop on {}", named(&unasked(state)))
         }
         _ if down.is_empty() => "not affected".to_owned(),
-        _ if keeps_quorum == Some(false) && state.clusters.iter().map(|seen| seen.members).min() > Some(2) => {
+        _ if keeps_quorum == Some(false) && smallest_cluster(state) > 2 => {
             "no: too few members were serving".to_owned()
         }
         _ if keeps_quorum == Some(false) => {
@@ -222,9 +222,15 @@ fn narrowest_margin(state: &State, events: &[Event]) -> Option<Margin> {
         }
     }
     if !without_numbers.is_empty() {
-        margins.push(margin_by_clusters(&without_numbers, &state.clusters));
+        let out_at_end = state.clusters.iter().map(|seen| seen.out.len()).sum();
+        margins.push(margin_by_clusters(&without_numbers, smallest_cluster(state), out_at_end));
     }
     Margin::narrowest(margins)
+}
+
+/// Returns the size of the smallest cluster that the run saw at its end; 0 if it saw none.
+fn smallest_cluster(state: &State) -> usize {
+    state.clusters.iter().filter_map(|seen| usize::try_from(seen.members).ok()).min().unwrap_or_default()
 }
 
 fn next(state: &State, goes_on: bool) -> String {
