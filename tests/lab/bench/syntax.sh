@@ -2,7 +2,9 @@
 # playbooks of one repository do.
 
 . "$bench/ansible.sh"
-have_ansible_core || fail "without Ansible there is nothing to compare with"
+peer=''
+! have_ansible_core || peer=$venv/bin/ansible-playbook
+[ -n "$peer$than" ] || fail "without Ansible or --than there is nothing to compare with"
 cp -r "$bench/roles/roles" "$work/roles"
 n=0
 while [ "$n" -lt 500 ]; do
@@ -17,8 +19,10 @@ round=0
 while [ "$round" -lt "$rounds" ]; do
     round=$((round + 1))
     clock syntax-quorate checked "$quorate" run
-    clock syntax-ansible checked "$venv/bin/ansible-playbook"
+    [ -z "$than" ] || clock syntax-than checked "$than" run
+    [ -z "$peer" ] || clock syntax-ansible checked "$peer"
 done
 head_of "--syntax-check of 500 playbooks that share three roles" "seconds"
 row syntax-quorate "quorate run" syntax-quorate
+[ -z "$than" ] || row syntax-than "quorate run, the program of --than" syntax-quorate
 row syntax-ansible "ansible-playbook" syntax-quorate
