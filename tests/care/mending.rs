@@ -59,6 +59,17 @@ fn a_corrected_playbook_starts_with_the_broken_member() {
     let state = tempfile::tempdir().unwrap();
     mends(&lab, || exec(&lab, state.path(), &["systemctl", "restart", "etcd"]).run());
 
+    // Members that hang in their start have no vote that a restart could cost.
+    break_by(&lab, HANGS);
+    all_said(&lab, "systemctl daemon-reload; systemctl stop etcd; systemctl start --no-block etcd");
+    let playbook = format!("- hosts: etcd\n  become: true\n  {rolling}\n  tasks: [ping: {{}}]\n");
+    own(&lab, &playbook, &["--check"]).ended(0).says(&["it goes first"]);
+    all_said(
+        &lab,
+        &format!("rm {SITE}; systemctl daemon-reload; systemctl stop etcd; systemctl start --no-block etcd"),
+    );
+    lab.wait_healthy(HEALTHY).unwrap();
+
     // A member that cannot be asked is not broken.
     all_said(&lab, "echo 'AllowTcpForwarding no' >/etc/ssh/sshd_config.d/hard.conf; systemctl reload ssh");
     let before = starts(&lab);

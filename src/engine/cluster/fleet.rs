@@ -139,8 +139,7 @@ impl<'f> PlayFleet<'f> {
             }
             // What a task says with its own variables, such as `item`, cannot be said for other hosts.
             None => escalation::becomes(self.engine, &resolved.vars, |pick| {
-                let said = self.chain.iter().rev().find_map(|directives| pick(directives));
-                Ok(said.and_then(|node| self.engine.run.templates.value(node, &scope).ok()))
+                Ok(scope.keyword(self.chain, pick).unwrap_or_default())
             })?,
         };
         let login = session.login();

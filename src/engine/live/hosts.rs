@@ -12,7 +12,7 @@ pub(crate) enum HostState {
     /// It runs the tasks.
     #[default]
     Active,
-    /// `meta: end_host` has ended its part in this batch.
+    /// Its part in this batch is over: by `meta: end_host`, or it was unreachable and that error was cleared.
     Ended,
     /// It has failed in this batch, and was not rescued. Until it is gone, it still runs `always` and forced handlers.
     Failed { loss: Loss, is_gone: bool },

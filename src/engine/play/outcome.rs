@@ -20,7 +20,7 @@ pub(crate) struct TaskResult {
     pub(crate) status: Status,
     /// The kind of failure, if the task failed.
     pub(crate) fault: Option<Fault>,
-    /// The cause of the failure; for a loop, that of the item whose message counts.
+    /// The cause of the failure; for a loop, that of the last item that failed.
     pub(crate) cause: Option<Box<Cause>>,
     /// The result as registered.
     pub(crate) result: Map<String, Value>,
@@ -205,9 +205,9 @@ impl TaskResult {
         Halt::summarizing(fault, &cause_of(&self.message(), self.cause.as_deref(), host))
     }
 
-    /// Returns the cause behind `msg`, if the task has failed.
+    /// Returns the cause behind `msg`, if the task has failed and may be shown.
     pub(super) fn own_cause(&self, host: &str) -> Option<Cause> {
-        self.fault?;
+        self.fault.filter(|_| !self.hidden)?;
         let message = self.result.get("msg")?.as_str()?;
         Some(cause_of(message, self.cause.as_deref(), host))
     }
@@ -280,5 +280,12 @@ mod tests {
         let skipped = TaskResult::skipped("false");
         let keys: Vec<&String> = skipped.result.keys().collect();
         assert_eq!(keys, ["changed", "failed", "skipped", "skip_reason", "false_condition"]);
+    }
+
+    #[test]
+    fn no_log_hides_the_next_step_of_a_failure() {
+        let end = TaskResult::failure(Fault::Failed, "no\nnext: a secret");
+        assert_eq!(end.own_cause("h1").unwrap().next.as_deref(), Some("a secret"));
+        assert_eq!(TaskResult { hidden: true, ..end }.own_cause("h1"), None);
     }
 }

@@ -87,8 +87,8 @@ impl Watch {
             }
             // A turn ends only when its members are back.
             Kind::TurnEnded { host } => {
+                let to = self.serving.remove(host).unwrap_or(now);
                 if let Some(from) = self.stopped.remove(host) {
-                    let to = self.serving.remove(host).unwrap_or(now);
                     self.ended(host, from, to, Known::AtMost);
                 }
             }

@@ -5,7 +5,7 @@ use futures_util::future::join_all;
 use crate::engine::cluster::fleet::PlayFleet;
 use crate::engine::cluster::gates;
 use crate::engine::run::halt::Halt;
-use crate::events::Kind;
+use crate::events::{Kind, Phase};
 use crate::modules::{Fleet as _, OnHost, PermissionRequest};
 use crate::remote::GateOrder;
 
@@ -112,6 +112,9 @@ impl Asker<'_> {
         let _ = gates::order(engine, &on, GateOrder::Shut).await;
         if members.state().in_turn.remove(&on.host) && !on.units.is_empty() && engine.permit.is_some() {
             Asker { by: &on.host, task: play, ..*self }.settle(&on, || true).await?;
+            if members.alone().is_empty() {
+                engine.say(Kind::MemberPhase { host: on.host.clone(), phase: Phase::Serving })?;
+            }
         }
         members.state().turn = None;
         if members.alone().is_empty() { Ok(()) } else { Err(members.left_down()) }

@@ -36,9 +36,9 @@ pub(crate) struct Batch<'b> {
     pub(crate) turn: Option<&'b Turn<'b>>,
     /// All hosts of the batch, including those that failed in earlier plays: they keep their place, as in Ansible.
     pub(crate) slots: Vec<String>,
-    /// The handlers that each host has notified, by their position in the play.
+    /// The handlers that each host has notified and not started yet, by their position in the play.
     pub(crate) notified: BTreeMap<String, BTreeSet<usize>>,
-    /// The handlers that each host has notified and that have not run there yet.
+    /// The handlers that each host has notified and that have not succeeded there yet.
     pub(crate) owed: BTreeSet<(usize, String)>,
     /// The handlers of the play, and those of roles that were included since.
     pub(crate) handlers: Vec<&'b Handler>,

@@ -190,7 +190,7 @@ impl PreparedTask<'_> {
         Ok(Some(Outcome { skipped: Some(reason.to_owned()), ..Outcome::default() }))
     }
 
-    /// Emits an event for the module. A plan does not name a task that `only_checks` in a real run too.
+    /// Emits an event for the module. A plan leaves out a task that `only_checks`, since a real run would skip it too.
     fn say(&self, kind: Kind, only_checks: bool) -> Result<(), Failure> {
         match kind {
             Kind::WouldRun { .. } if only_checks || !self.engine.run.options.check => Ok(()),
@@ -242,7 +242,7 @@ impl PreparedTask<'_> {
         answer
     }
 
-    /// Prepares another attempt after a lost connection or a reboot. Returns the failure if there is none.
+    /// Prepares another attempt after a lost connection or a reboot. Fails if no further attempt is made.
     async fn recover(&self, host: &str, failure: Failure, attempts: &mut Attempts) -> Result<(), Failure> {
         if failure.fault == Fault::Unreachable {
             let connections = &self.engine.connections;

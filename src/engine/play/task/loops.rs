@@ -49,7 +49,7 @@ impl PreparedTask<'_> {
             }
             end.hidden = secret;
             let last = self.report_item(&scope, &end, item)?;
-            let label = end.status;
+            let status = end.status;
             let enough = match self.is_enough(&scope, &end) {
                 Ok(enough) => enough,
                 Err(failure) => {
@@ -58,7 +58,7 @@ impl PreparedTask<'_> {
                 }
             };
             ends.push(end);
-            if last || enough || label == Status::Unreachable {
+            if last || enough || status == Status::Unreachable {
                 break;
             }
         }

@@ -210,7 +210,7 @@ impl<'t> PreparedTask<'t> {
             changed: end.changed(),
             fault: end.fault.filter(|_| end.status != Status::Ok),
             result: end.shown(),
-            cause: end.own_cause(host).filter(|cause| !end.hidden && has_fields(cause)).map(Box::new),
+            cause: end.own_cause(host).filter(has_fields).map(Box::new),
             diff: if end.hidden || !diff_wanted { Vec::new() } else { end.diff.clone() },
             delegated_to: end.delegated_to.clone(),
             place: self.task.place.to_string(),

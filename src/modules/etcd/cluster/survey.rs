@@ -7,15 +7,15 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 
+use crate::etcd::client::Client;
+use crate::etcd::host::facts::{Facts, is_misled, is_not_asked};
+use crate::etcd::host::failures::{is_not_running, is_not_started, mark_not_running, without_host};
 use crate::etcd_rules::{self, ClusterView, MemberView, NotNow, may_stop};
 use crate::events::Fault;
 use crate::guards::guard::shutdowns::{Stops, allow, unless_held};
 use crate::{Failure, Fleet, refused};
 
-use crate::etcd::client::Client;
-use crate::etcd::host::facts::{Facts, is_misled, is_not_asked};
 pub(crate) use crate::etcd::host::facts::{PATIENCE, PAUSE};
-use crate::etcd::host::failures::{is_not_running, mark_not_running, without_host};
 
 /// How long looks are repeated while all members serve reads: no member is down then, so waiting costs nothing, while a halt because of a slow minute
 /// leaves a rolling play half done. This applies to a look that takes too long, to terms that differ while leaders change, and to a member that is
@@ -416,7 +416,7 @@ impl Survey {
     }
 
     /// Checks that the cluster can do without the host's member, which runs and does not serve.
-    pub(crate) async fn may_mend(&self, look: &Look, host: &str) -> Result<(), String> {
+    pub(crate) async fn may_mend(&self, fleet: &dyn Fleet, look: &Look, host: &str) -> Result<(), String> {
         let members = match look.view.member_list() {
             Some(members) => members.to_vec(),
             // A member without a leader gives no complete view, but still has its list.
@@ -425,7 +425,14 @@ impl Survey {
                 lists.into_iter().flatten().max_by_key(Vec::len).unwrap_or_default()
             }
         };
-        etcd_rules::may_mend(&look.view, host, &members, &look.unknown)
+        let mut unknown = look.unknown.clone();
+        let without_facts = self.facts.iter().filter_map(|(other, facts)| Some((other, facts.as_ref().err()?)));
+        for (other, failure) in without_facts.chain(&self.stopped) {
+            if is_not_started(fleet, failure) {
+                unknown.remove(other);
+            }
+        }
+        etcd_rules::may_mend(&look.view, host, &members, &unknown)
     }
 
     /// Gathers the missing facts again where the host itself was reachable: a process may just have been starting.

@@ -4,7 +4,7 @@ use crate::etcd::cluster::at_work;
 use crate::etcd::cluster::broken::{Broken, Mending, Trouble};
 use crate::etcd::cluster::survey::{Look, Survey, may_stop_from_now, survey};
 use crate::etcd::host::unit::unit_on;
-use crate::events::Fault;
+use crate::events::{Fault, Verdict};
 use crate::guards::guard::waits::unless_stopped;
 use crate::guards::guard::{Ask, Choice, OnHost};
 use crate::{Failure, Fleet};
@@ -17,13 +17,17 @@ const CAN_MEND: [&str; 3] = ["etcd_restart", "etcd_facts", "etcd_health"];
 /// Decides about a broken member, with a new look at its cluster.
 pub(super) async fn choice(fleet: &dyn Fleet, broken: Broken, survey: &Survey, look: &Look) -> Choice {
     let Broken { host, trouble, why } = broken;
-    let allowed = if trouble == Trouble::Stopped { Ok(()) } else { survey.may_mend(look, &host).await };
+    let allowed = if trouble == Trouble::Stopped { Ok(()) } else { survey.may_mend(fleet, look, &host).await };
     let verdict = match allowed {
         Err(reason) => verdict::of(&look.view, &host, false, reason),
         Ok(()) => {
             may_stop_from_now(fleet);
             fleet.kept().of::<Mending>().0.lock().insert(host.clone());
-            verdict::of(&look.view, &host, true, format!("it goes first, since it is not serving: {why}"))
+            let verdict =
+                verdict::of(&look.view, &host, true, format!("it goes first, since it is not serving: {why}"));
+            // Members that could not be asked may make up the quorum.
+            let is_uncertain = verdict.left < verdict.quorum && look.unknown.iter().any(|other| *other != host);
+            if is_uncertain { Verdict::permission(verdict.reason, None) } else { verdict }
         }
     };
     Choice { host, verdict, fault: Fault::MemberDown }

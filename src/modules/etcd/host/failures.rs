@@ -54,6 +54,22 @@ pub(crate) fn is_not_running(fleet: &dyn Fleet, failure: &Failure) -> bool {
     fleet.kept().of::<NotRunning>().0.lock().contains(&failure.cause)
 }
 
+/// The causes of a run's failures that are due to a unit that hangs in its start without running etcd.
+#[derive(Default)]
+struct NotStarted(Mutex<Vec<Cause>>);
+
+/// Marks a failure as due to a unit that is starting, and has not started etcd.
+pub(crate) fn mark_not_started(fleet: &dyn Fleet, failure: Failure) -> Failure {
+    if !is_not_started(fleet, &failure) {
+        fleet.kept().of::<NotStarted>().0.lock().push(Cause::clone(&failure.cause));
+    }
+    failure
+}
+
+/// Whether the member could not be asked only because its unit has not started etcd.
+pub(crate) fn is_not_started(fleet: &dyn Fleet, failure: &Failure) -> bool {
+    fleet.kept().of::<NotStarted>().0.lock().contains(&failure.cause)
+}
 #[cfg(test)]
 mod tests {
     use super::*;

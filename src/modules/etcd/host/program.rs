@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use parking_lot::Mutex;
 use semver::Version;
 
+use super::failures::mark_not_started;
 use crate::etcd_rules;
 use crate::events::Fault;
 use crate::remote::{Probe, Process, RemotePath, UnitState};
@@ -133,7 +134,10 @@ impl Running {
                 Ok(Self { pid, process, program: path, launch: Some(launch) })
             }
             Found::Apart { pid } => Err(refused(host, apart(unit, pid))),
-            Found::None => Err(refused(host, not_etcd(unit, main, &process.exe))),
+            Found::None => {
+                let failure = refused(host, not_etcd(unit, main, &process.exe));
+                Err(if state.active_state() == "activating" { mark_not_started(fleet, failure) } else { failure })
+            }
         }
     }
 }

@@ -47,7 +47,7 @@ pub(super) async fn if_broken(call: &Call<'_>, unit: &str) -> Result<Option<Outc
         return Ok(Some(done));
     }
     if broken.trouble != Trouble::Stopped {
-        survey.may_mend(&survey.reached().await, host).await.map_err(|why| refused(host, why))?;
+        survey.may_mend(call.fleet, &survey.reached().await, host).await.map_err(|why| refused(host, why))?;
     }
     let act = format!("restart {unit}, which does not serve");
     match change {
