@@ -3,6 +3,8 @@
 
 #[path = "cli/as_in_ansible.rs"]
 mod as_in_ansible;
+#[path = "cli/due.rs"]
+mod due;
 #[path = "cli/on_paper.rs"]
 mod on_paper;
 #[path = "cli/past_runs.rs"]

@@ -379,6 +379,9 @@ pub(super) struct Resume {
     /// Resume without a time limit, although the run had one.
     #[arg(long, conflicts_with = "until")]
     pub(super) no_until: bool,
+    /// Run nothing, and drop the handlers that the run has left due: you have run them by hand, or no longer want them.
+    #[arg(long, requires = "run", conflicts_with_all = ["until", "no_until"])]
+    pub(super) forget: bool,
     /// Print only JSON on standard output, one line per event.
     #[arg(long)]
     pub(super) json: bool,

@@ -8,6 +8,7 @@ mod console;
 mod defaults;
 mod diagnostic;
 mod doc;
+mod due;
 mod etcd_status;
 mod exec;
 mod exit;

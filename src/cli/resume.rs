@@ -9,17 +9,17 @@ use super::arguments::Resume as Arguments;
 use super::exit::Exit;
 use super::run::{self, Resumed};
 use super::window::{self, Window};
-use super::{console, settings};
+use super::{console, due, settings};
 use crate::events::{Fault, Standing};
 use crate::journal::{Journal, JournalError, StateDir};
 use crate::report::escaped_line;
-use past::{Meant, Past};
+use past::Past;
 
 /// Where systemd keeps the credentials of running services.
 const CREDENTIALS: &str = "/run/credentials/";
 
-/// Maximum number of skipped runs to name.
-const NAMED: usize = 3;
+/// Maximum number of unfinished runs to name.
+const NAMED: usize = 5;
 
 /// Resumes a run.
 pub(super) fn run(arguments: &Arguments) -> Exit {
@@ -29,17 +29,19 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
 fn resumed(arguments: &Arguments) -> Result<Exit, Exit> {
     let fault = |error: JournalError| console::refuse(error.fault(), &error.to_string());
     let state = StateDir::from_environment(arguments.state_dir.as_deref()).map_err(fault)?;
-    let meant = match &arguments.run {
-        Some(name) => past::named(&state, name).map(Some),
+    if let (Some(name), true) = (&arguments.run, arguments.forget) {
+        due::forget(&state, &state.find(name).map_err(fault)?).map_err(fault)?;
+        return Ok(Exit::DONE);
+    }
+    let due = due::of_all(&state).map_err(fault)?;
+    let past = match &arguments.run {
+        Some(name) => past::named(&state, name, &due).map(Some),
         None => past::newest(&state),
     };
-    let Some(Meant { past, later }) = meant.map_err(fault)? else {
+    let Some(past) = past.map_err(fault)? else {
         console::say(&format!("no run to resume in {}", escaped_line(&state.path().display().to_string())));
         return Ok(Exit::DONE);
     };
-    if !later.is_empty() {
-        console::say(&passed_over(&past, &later));
-    }
     let Past { id, state: folded, .. } = &past;
     if folded.command != "run" || folded.check {
         let what = if folded.command == "run" { "a check run" } else { "not a run of a playbook" };
@@ -48,16 +50,19 @@ fn resumed(arguments: &Arguments) -> Result<Exit, Exit> {
     if Journal::is_being_written(&state, id).map_err(fault)? {
         return Err(console::refuse(Fault::Locked, &format!("run {id} is still running; wait until it ends")));
     }
-    if past.is_done() {
+    if past.is_done(&due) {
         console::say(&format!("run {id} is done; nothing is left to do"));
+        if arguments.run.is_none() {
+            name_unfinished(&past::unfinished(&state, &due).map_err(fault)?);
+        }
         return Ok(Exit::DONE);
     }
-    gone_on_with(past, &state, arguments)
+    repeat(past, &state, arguments)
 }
 
 /// Repeats the run's command from the first unfinished playbook on.
-fn gone_on_with(mut past: Past, state: &StateDir, arguments: &Arguments) -> Result<Exit, Exit> {
-    let (first, said, owed) = (past.first_left(), told(&past), past.owed(state));
+fn repeat(mut past: Past, state: &StateDir, arguments: &Arguments) -> Result<Exit, Exit> {
+    let (first, said, owed) = (past.first_to_repeat(), summary(&past), past.owed(state));
     let owed = owed.map_err(|error| console::refuse(error.fault(), &error.to_string()))?;
     let Past { id, state: folded, asked, .. } = &mut past;
     let (words, folder) = folded.invoked.clone().filter(|(words, _)| !words.is_empty()).ok_or_else(|| {
@@ -114,22 +119,36 @@ fn no_window(id: &str, said: &str) -> String {
     )
 }
 
-/// Names the selected run and the newer runs that were skipped.
-fn passed_over(meant: &Past, later: &[Past]) -> String {
-    let named = |past: &Past| format!("{} of {}", past.id, past.state.playbook);
-    let names: Vec<String> = later.iter().take(NAMED).map(named).collect();
-    let more = later.len().saturating_sub(NAMED);
-    let more = if more == 0 { String::new() } else { format!(" and {more} more") };
-    let runs = if later.len() == 1 { "run" } else { "runs" };
-    let names = names.join(", ");
-    escaped_line(&format!("selected run {}; nothing is left to do in the later {runs} {names}{more}", named(meant)))
+/// Lists older runs that did not finish. None of them starts unless the operator names it.
+fn name_unfinished(runs: &[Past]) {
+    if runs.is_empty() {
+        return;
+    }
+    console::say("these older runs did not finish; `quorate resume ID` continues one:");
+    for past in runs.iter().take(NAMED) {
+        let Past { id, state, .. } = past;
+        let folder = state.invoked.as_ref().map(|(_, folder)| format!(" in {folder}")).unwrap_or_default();
+        console::say(&escaped_line(&format!("  {id}  {}{folder}, {}", state.playbook, ending(past))));
+    }
+    if runs.len() > NAMED {
+        console::say(&format!("  and {} more; `quorate runs` lists all runs", runs.len() - NAMED));
+    }
+}
+
+fn ending(past: &Past) -> String {
+    match past.state.ended {
+        Some(0) if past.left().is_empty() => "left handlers due".to_owned(),
+        Some(0) => "ended before its next playbook".to_owned(),
+        Some(code) => format!("ended with exit code {code}"),
+        None => "ended without a result".to_owned(),
+    }
 }
 
 /// Summarizes what the journal says about the run, before any host is contacted.
-fn told(past: &Past) -> String {
+fn summary(past: &Past) -> String {
     let Past { id, state, .. } = past;
     let playbook = &state.playbook;
-    if state.ended == Some(0) {
+    if state.ended == Some(0) && !past.left().is_empty() {
         let left: Vec<String> = past.left().iter().map(|path: &PathBuf| path.display().to_string()).collect();
         let left = left.join(", ");
         return escaped_line(&format!(
@@ -143,9 +162,6 @@ fn told(past: &Past) -> String {
         (!names.is_empty()).then(|| format!("{}: {}", wanted.words(), names.join(", ")))
     };
     let hosts: Vec<String> = Standing::ALL.into_iter().filter_map(named).collect();
-    let ended = match state.ended {
-        Some(code) => format!("ended with exit code {code}"),
-        None => "ended without a result".to_owned(),
-    };
+    let ended = ending(past);
     escaped_line(&format!("resuming run {id} of {playbook}, which {ended}; {}", hosts.join("; ")))
 }

@@ -10,11 +10,11 @@ use super::exit::Exit;
 use super::inventories::Inventories;
 use super::signals::Signals;
 use super::sinks::{self, Reasons, Sinks};
-use super::{abreast, console, diagnostic, inputs, listing, passwords, prepare, prompts, retry, runtime};
+use super::{abreast, console, diagnostic, due, inputs, listing, passwords, prepare, prompts, retry, runtime};
 use crate::engine::{Gathering, Options, Run};
 use crate::events::{Fault, Owed, Sink};
 use crate::inventory::{Entry, Node, NodeValue, Place, ScalarStyle, Source};
-use crate::journal::StateDir;
+use crate::journal::{Backlog, Left, StateDir};
 use crate::playbook::Search;
 use crate::report::{Brief, Head, Look, Terminal};
 
@@ -28,7 +28,7 @@ pub(super) struct Resumed<'a> {
     pub(super) run: &'a str,
     /// The arguments of that run, with the time limit of this one.
     pub(super) arguments: &'a [String],
-    /// What it and earlier runs owe to handlers.
+    /// What it and earlier runs owe to handlers, if their journals do not say what is due.
     pub(super) owed: &'a Owed,
 }
 
@@ -70,7 +70,7 @@ pub(super) fn all(arguments: &Arguments, first: usize, resumed: Option<&Resumed<
         let exit = one(arguments, path, &mut row, &signals).unwrap_or_else(|exit| exit);
         left = rest;
         // A stop applies to the whole command, even if the run that received it had nothing left to do.
-        let stopped = signals.stop(left);
+        let stopped = signals.stop(left, row.follows.as_deref().unwrap_or_default());
         if exit != Exit::DONE {
             return exit;
         }
@@ -138,6 +138,8 @@ pub(super) struct Prepared<'a> {
     pub(super) state: StateDir,
     /// The run's ID.
     pub(super) id: String,
+    /// The runs of the playbook that may have left handlers due.
+    backlog: Backlog,
     /// More readers of its events.
     also: Vec<Box<dyn Sink>>,
     /// Where the reasons for a failure are shown.
@@ -166,6 +168,10 @@ impl<'a> Prepared<'a> {
         let mut options = options(connection, part, path, search, &state, &id)?;
         options.verbosity = output.verbose;
         set(&mut options);
+        let backlog = Backlog::of(&state, path, connection.ssh_config.as_deref());
+        if asks {
+            options.due = due::of_playbook(&backlog)?;
+        }
         let folder = options.playbook_dir();
         let inventory = match inventories {
             Some(inventories) => inventories.of(connection, &folder)?,
@@ -173,7 +179,15 @@ impl<'a> Prepared<'a> {
         };
         let run = Run::prepare(playbook, inventory, options).map_err(|problems| diagnostic::refuse(&problems))?;
         diagnostic::warn(run.doubts());
-        Ok(Self { connection, run: Arc::new(run), state, id, also: Vec::new(), reasons: Reasons::OnStandardError })
+        Ok(Self {
+            connection,
+            run: Arc::new(run),
+            state,
+            id,
+            backlog,
+            also: Vec::new(),
+            reasons: Reasons::OnStandardError,
+        })
     }
 
     /// Executes the run. `people` makes the output for people, unless JSON was requested, from the prepared run, the journal's path and its head.
@@ -191,8 +205,12 @@ impl<'a> Prepared<'a> {
         let mut readers = sinks::reader(output, sinks::head(&journal), |head| people(&self, path, head));
         readers.append(&mut self.also);
         let interrupt = signals.caught()?;
+        let journal = journal.with_backlog(self.backlog.clone(), &self.id);
         let sinks = Sinks { vital: Box::new(journal), readers, reasons: self.reasons };
-        Ok(runtime::perform(&self.run, &self.state, &connector, passwords, interrupt, sinks))
+        let exit = runtime::perform(&self.run, &self.state, &connector, passwords, interrupt, sinks);
+        // Takes the run off the backlog if it has left nothing due. The next run of the playbook would do so too.
+        let _ = Left::of(&self.backlog);
+        Ok(exit)
     }
 }
 

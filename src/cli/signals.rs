@@ -26,8 +26,8 @@ impl Signals {
         Ok(self.0.get_or_init(|| interrupt).clone())
     }
 
-    /// Returns the exit code if the operator stopped the command while these playbooks are left, and names them on standard error.
-    pub(super) fn stop(&self, left: &[PathBuf]) -> Option<Exit> {
+    /// Returns the exit code if the operator stopped the command while these playbooks are left after `run`, and names them on standard error.
+    pub(super) fn stop(&self, left: &[PathBuf], run: &str) -> Option<Exit> {
         if left.is_empty() {
             return None;
         }
@@ -38,7 +38,7 @@ impl Signals {
         };
         let names: Vec<String> = left.iter().map(|path| path.display().to_string()).collect();
         console::say(&escaped_line(&format!(
-            "stopped; not started: {}; `quorate resume` continues with them",
+            "stopped; not started: {}; `quorate resume {run}` continues with them",
             names.join(", ")
         )));
         Some(exit)

@@ -13,6 +13,7 @@ mod certificates;
 mod defrag;
 mod health;
 mod installations;
+mod interrupted;
 mod jobs;
 mod joining;
 mod logins;

@@ -102,7 +102,7 @@ fn a_member_that_does_not_return_halts_the_run_and_shows_its_log() {
         "did not come back",
         "ETCD_SNAPSHOT_COUNT",
         "2 of 3 members serving",
-        "did not run here",
+        "before this host's turn",
     ]);
     let same = before.iter().zip(&starts(lab)).filter(|(old, new)| old.0 == new.0).count();
     assert_eq!(same, 2, "no other member was touched");

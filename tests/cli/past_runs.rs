@@ -92,7 +92,7 @@ fn report_reproduces_the_terminal_output_exactly() {
     let text = stdout(&quorate.run(&["run", "p.yml", "-i", "h1,h2,"]));
     let listed = &quorate.listed()[0];
     let (id, head) = (listed["run"].as_str().unwrap(), listed["head"].as_str().unwrap());
-    assert!(text.contains(&format!("run: {id}, head of its journal {}\n", &head[..16])), "{text}");
+    assert!(text.contains(&format!("run: {id}, checksum of its journal: {}\n", &head[..16])), "{text}");
 }
 
 #[test]

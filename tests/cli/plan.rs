@@ -23,9 +23,9 @@ fn a_plan_names_the_tasks_that_would_run_although_nobody_knows_what_they_change(
     assert_eq!(code(&output), 0, "{text}{}", stderr(&output));
     let runs: Vec<&str> = text.lines().filter(|line| line.contains(": run ")).collect();
     let expected = ["`command` (p.yml:4:5)", "`Say hi` (p.yml:5:5)", "`Own script` (p.yml:6:5)", "`Ask` (p.yml:7:5)"]
-        .map(|task| format!("    localhost: run {task}; its changes are not known beforehand"));
+        .map(|task| format!("    localhost: run {task}; quorate cannot predict what it changes"));
     assert_eq!(runs, expected, "{text}");
-    assert!(text.contains("4 tasks would run whose changes are not known beforehand; "), "{text}");
+    assert!(text.contains("quorate cannot predict what 4 tasks would change\n"), "{text}");
     assert!(!text.contains("no change is planned") && !quorate.folder.path().join("made").exists(), "{text}");
     let json = stdout(&quorate.run(&["plan", "p.yml", "-i", "inv", "--json"]));
     assert_eq!(json.matches(r#""event":"would_run","host":"localhost""#).count(), 4, "{json}");

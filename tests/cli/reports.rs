@@ -32,7 +32,7 @@ fn the_short_report_has_five_lines() {
     assert!(lines[0].starts_with("p.yml: exit 2, a task failed on a host; done on 1 of 2 hosts, "), "{text}");
     assert_eq!(
         lines[1..4],
-        ["changed: something in 2 tasks on 2 hosts", "down: no member was stopped", "served: not affected"]
+        ["changed: 2 tasks changed something, on 2 hosts", "down: no member was stopped", "served: not affected"]
     );
 }
 

@@ -100,7 +100,10 @@ fn resume_needs_a_new_end_of_the_window_or_none() {
     assert_eq!(code(&quorate.run(&line)), 20, "behind its window nothing is begun");
     let first = quorate.newest();
     let report = stdout(&quorate.run(&["report", "last"]));
-    assert!(report.contains("`quorate resume --until TIME` continues in the next window"), "{report}");
+    assert!(
+        report.contains(&format!("`quorate resume {first} --until TIME` continues in the next window")),
+        "{report}"
+    );
 
     for (window, runs) in [("+1h", 2), ("04:00", 3)] {
         let runs_before = quorate.runs();
@@ -131,7 +134,7 @@ fn resume_needs_a_new_end_of_the_window_or_none() {
 const WELL: &str = "- hosts: all\n  connection: local\n  tasks: [{name: Told, command: 'true'}]\n";
 
 #[test]
-fn resume_takes_the_newest_unfinished_run() {
+fn resume_starts_no_older_run_by_itself() {
     let quorate = Quorate::new();
     let flag = quorate.folder.path().join("flag");
     quorate.file("p.yml", PLAY).file("health.yml", WELL).file("hosts", "h1\nh2\n");
@@ -143,12 +146,13 @@ fn resume_takes_the_newest_unfinished_run() {
     assert_eq!(code(&quorate.run(&health)), 0);
     let sound = quorate.newest();
 
-    let again = quorate.run(&["resume"]);
-    let text = stderr(&again);
-    assert_eq!(code(&again), 2, "{text}");
-    assert!(text.contains(&format!("selected run {broken} of p.yml")), "{text}");
-    assert!(text.contains(&format!("nothing is left to do in the later run {sound} of health.yml")), "{text}");
-    assert!(text.contains(&format!("resuming run {broken} of p.yml")), "{text}");
+    let runs = quorate.runs();
+    let nothing = quorate.run(&["resume"]);
+    let text = stderr(&nothing);
+    assert_eq!((code(&nothing), quorate.runs()), (0, runs), "{text}");
+    assert!(text.starts_with(&format!("run {sound} is done; nothing is left to do\n")), "{text}");
+    assert!(text.contains(&format!("continues one:\n  {broken}  p.yml in ")), "{text}");
+    assert_eq!(code(&quorate.run(&["resume", &broken])), 2);
     let gone_on = quorate.newest();
 
     // A later run on only some of the hosts does not complete the failed one, and neither does a run that is limited to some of the tasks.
@@ -157,17 +161,15 @@ fn resume_takes_the_newest_unfinished_run() {
     for part in [["--tags", "telling"], ["--skip-tags", "telling"], ["--start-at-task", "Waits"]] {
         assert_eq!(code(&quorate.run(&[&roll("all")[..], &part].concat())), 0);
     }
-    std::fs::remove_file(&flag).unwrap();
-    let again = quorate.run(&["resume"]);
-    assert!(stderr(&again).contains(&format!("resuming run {gone_on} of p.yml")), "{}", stderr(&again));
+    let text = stderr(&quorate.run(&["resume"]));
+    assert!(text.contains(&format!("  {gone_on}  p.yml")) && !text.contains(&broken), "{text}");
 
-    std::fs::write(&flag, "").unwrap();
     assert_eq!(code(&quorate.run(&roll("all"))), 0);
     assert_eq!(code(&quorate.run(&health)), 0);
     let done = quorate.run(&["resume"]);
     assert_eq!((code(&done), stdout(&done).as_str()), (0, ""));
     let newest = quorate.newest();
-    assert!(stderr(&done).contains(&format!("run {newest} is done; nothing is left to do")), "{}", stderr(&done));
+    assert_eq!(stderr(&done), format!("run {newest} is done; nothing is left to do\n"));
 }
 
 #[test]
@@ -243,7 +245,7 @@ fn a_run_that_only_started_is_skipped() {
 }
 
 impl Quorate {
-    fn runs(&self) -> Vec<String> {
+    pub(super) fn runs(&self) -> Vec<String> {
         let listed = stdout(&self.run(&["runs", "--json"]));
         let run = |line: &str| {
             let listed: Value = serde_json::from_str(line).unwrap();
@@ -252,7 +254,7 @@ impl Quorate {
         listed.lines().map(run).collect()
     }
 
-    fn newest(&self) -> String {
+    pub(super) fn newest(&self) -> String {
         self.runs().first().unwrap().clone()
     }
 }

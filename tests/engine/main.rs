@@ -183,6 +183,29 @@ async fn a_handler_that_did_not_run_because_of_a_failure_is_named() {
     assert_eq!((done.code, done.ends("told")), (0, vec!["h1 ok".to_owned()]));
 }
 
+/// Such a journal has the names of the handlers that were left out, and the tasks that changed a host. Both may mean one restart.
+#[tokio::test]
+async fn a_handler_that_an_older_journal_owes_twice_runs_once() {
+    let playbook = "
+- hosts: h1
+  pre_tasks: [meta: flush_handlers]
+  tasks:
+  - {name: conf, command: echo x, changed_when: false, notify: told}
+  handlers:
+  - {name: told, debug: {}}
+";
+    for left in [vec![], vec![("told".to_owned(), vec!["h1".to_owned()])]] {
+        let owed = |options: &mut Options| {
+            let mut change = quorate::events::Changed::default();
+            (change.host, change.task) = ("h1".to_owned(), "conf".to_owned());
+            change.place = format!("{}:5:5", options.playbook.display());
+            (options.left_handlers, options.changed_before) = (left, vec![change]);
+        };
+        let done = perform(playbook, Lab::default(), owed, None).await;
+        assert_eq!((done.code, done.ends("told")), (0, vec!["h1 ok".to_owned()]));
+    }
+}
+
 #[tokio::test]
 async fn a_failed_handler_counts_as_not_done() {
     let playbook = "

@@ -17,7 +17,7 @@ async fn an_act_that_times_out_has_an_unknown_outcome() {
     let (fault, reason) = done.halted().unwrap();
     assert_eq!(fault, Fault::OutcomeUnknown);
     assert!(reason.contains("timeout of 1 s: on h1 it had started to break the lock"), "{reason}");
-    assert!(done.message("act")[0].contains("`quorate resume` checks it"), "{:?}", done.message("act"));
+    assert!(done.message("act")[0].contains("`quorate resume 01TEST` checks it"), "{:?}", done.message("act"));
 }
 
 #[tokio::test]

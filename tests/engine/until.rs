@@ -34,11 +34,11 @@ async fn a_time_of_day_is_relative_to_the_start_of_the_command() {
         let done = perform(&playbook, Lab::default(), late, None).await;
         assert_eq!((done.code, done.ends("swap").len()), (20, 0), "{until}");
         assert!(done.halted().unwrap().1.contains("the window closed at"), "{until}");
-        assert!(done.what_next().contains("`quorate resume` continues"), "{}", done.what_next());
+        assert!(done.what_next().contains("`quorate resume 01TEST` continues"), "{}", done.what_next());
     }
     let late = |options: &mut Options| options.until = in_seconds(-1.0);
     let done = perform(ROLL, Lab::default(), late, None).await;
-    assert!(done.what_next().contains("`quorate resume --until TIME` continues"), "{}", done.what_next());
+    assert!(done.what_next().contains("`quorate resume 01TEST --until TIME` continues"), "{}", done.what_next());
 }
 
 #[tokio::test]

@@ -210,7 +210,11 @@ impl Cluster {
     pub(super) fn stops_after_a_member_that_does_not_come_back(&self) {
         let before = self.starts();
         let broken = self.change("broken", "ExecStartPre=/bin/false");
-        self.run(&broken).ended(11).says(&["did not come back", "2 of 3 members are healthy", "did not run here"]);
+        self.run(&broken).ended(11).says(&[
+            "did not come back",
+            "2 of 3 members are healthy",
+            "before this host's turn",
+        ]);
         let same = before.iter().zip(self.starts()).filter(|(old, new)| *old == new).count();
         // The time of the last start stays if a member is not started again.
         let up = self.all_said(&format!("systemctl is-active {} || true", self.lab.site().spec().unit()));

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Parser as _;
 
 use crate::cli::arguments::{Cli, Command, Run};
-use crate::events::{Fault, Owed, State};
+use crate::events::{Due, Fault, Kind, Owed, State};
 use crate::journal::{Journal, JournalError, StateDir};
 
 /// A past run that has a journal.
@@ -18,13 +18,6 @@ pub(super) struct Past {
     pub(super) asked: Option<Box<Run>>,
 }
 
-/// The selected run.
-pub(super) struct Meant {
-    pub(super) past: Past,
-    /// Later runs with nothing left to do, newest first.
-    pub(super) later: Vec<Past>,
-}
-
 impl Past {
     fn read(state: &StateDir, id: &str) -> Result<Self, JournalError> {
         let events = Journal::read(state, id)?.events;
@@ -35,10 +28,15 @@ impl Past {
 
     /// Returns the index of the first unfinished playbook of the run's command, from 0: the run's own playbook, or the next one if that
     /// succeeded.
-    pub(super) fn first_left(&self) -> usize {
+    fn first_left(&self) -> usize {
         let playbooks = self.asked.as_ref().map_or(&[][..], |asked| &asked.playbooks);
         let State { playbook, number, ended, .. } = &self.state;
         first_left(playbooks, playbook, *number, *ended == Some(0))
+    }
+
+    /// Returns the index of the playbook with which its command is repeated. If all have succeeded, the run's own has left handlers due.
+    pub(super) fn first_to_repeat(&self) -> usize {
+        self.first_left().saturating_sub(usize::from(self.state.ended == Some(0) && self.left().is_empty()))
     }
 
     /// Returns the unfinished playbooks of its command, as far as they are known.
@@ -46,9 +44,27 @@ impl Past {
         self.asked.as_ref().and_then(|asked| asked.playbooks.get(self.first_left()..)).unwrap_or_default()
     }
 
-    /// Whether the run and the rest of its command succeeded.
-    pub(super) fn is_done(&self) -> bool {
-        self.state.ended == Some(0) && self.left().is_empty()
+    /// Whether the run and the rest of its command succeeded, and it has left no handlers among those that are `due`.
+    pub(super) fn is_done(&self, due: &[Due]) -> bool {
+        self.state.ended == Some(0) && self.left().is_empty() && !self.has_due(due)
+    }
+
+    /// Whether it has left handlers due. Those that Ansible would have forgotten count for the run that notified them, and others for the last run that
+    /// took them over.
+    fn has_due(&self, due: &[Due]) -> bool {
+        due.iter()
+            .any(|due| due.handlers.iter().any(|one| *(if one.after_failure { &one.run } else { &due.run }) == self.id))
+    }
+
+    /// Whether it ended before it did anything: it was killed at once, or another run had its hosts.
+    fn did_nothing(&self, state: &StateDir) -> bool {
+        let was_locked_out = self.state.ended == Some(Fault::Locked.exit_code()) && self.state.recap.is_empty();
+        was_locked_out || (!self.begun && !Journal::is_being_written(state, &self.id).unwrap_or(false))
+    }
+
+    /// Whether it is a real run of a playbook, as far as its journal says.
+    fn is_run(&self) -> bool {
+        self.state.command == "run" && !self.state.check
     }
 
     /// Whether this run continues the earlier one: with the same playbook, or with the next one of its command.
@@ -56,7 +72,8 @@ impl Past {
         [&self.state.resumes, &self.state.follows].into_iter().any(|id| id.as_deref() == Some(&earlier.id))
     }
 
-    /// Returns what this run and earlier ones of its playbook owe to handlers, back to the last one that succeeded.
+    /// Returns what this run and earlier ones of its playbook owe to handlers, back to the last one that succeeded. That is only needed for journals
+    /// that do not record what is due.
     pub(super) fn owed(&self, state: &StateDir) -> Result<Owed, JournalError> {
         let mut runs = Vec::new();
         for id in state.all_runs()?.into_iter().filter(|id| *id <= self.id) {
@@ -66,7 +83,11 @@ impl Past {
             };
             if Journal::opening(state, &id).is_ok_and(|opening| is_of_playbook(&opening)) {
                 let Ok(read) = Journal::read(state, &id) else { continue };
-                if State::of(&read.events).ended == Some(0) && id != self.id {
+                let records_due = read
+                    .events
+                    .iter()
+                    .any(|event| matches!(event.kind, Kind::TaskTracked(_) | Kind::HandlersDue { .. }));
+                if records_due || (State::of(&read.events).ended == Some(0) && id != self.id) {
                     break;
                 }
                 runs.push(read.events);
@@ -98,15 +119,22 @@ impl Past {
         let left = earlier.left().first().map_or_else(|| there.playbook.clone(), |path| path.display().to_string());
         let of_another = there.ended == Some(0);
         here.ended == Some(0)
-            // Another run does not notify the handlers that the earlier one has left out.
-            && there.left_handlers.is_empty()
             && !self.is_less_than(earlier)
             && lies(here, &here.playbook) == lies(there, &left)
             && (of_another || there.hosts.iter().all(|host| here.hosts.contains(host)))
     }
 
-    fn is_settled_by(&self, later: &[Self]) -> bool {
-        self.is_done() || later.iter().any(|other| other.goes_on_with(self) || other.did(self))
+    /// Whether this run had the same command as the earlier one, and did what that one left.
+    fn repeats(&self, earlier: &Self) -> bool {
+        earlier.is_run()
+            && earlier.state.ended != Some(0)
+            && self.state.invoked == earlier.state.invoked
+            && self.did(earlier)
+    }
+
+    fn is_settled_by(&self, later: &[Self], due: &[Due]) -> bool {
+        self.is_done(due)
+            || (!self.has_due(due) && later.iter().any(|other| other.goes_on_with(self) || other.did(self)))
     }
 }
 
@@ -139,43 +167,48 @@ fn first_left(playbooks: &[PathBuf], playbook: &str, number: Option<u64>, ended_
     }
 }
 
-/// Finds the run with this name, or the latest run that continued it.
-pub(super) fn named(state: &StateDir, name: &str) -> Result<Meant, JournalError> {
+/// Finds the run with this name, or the latest run that continued it or repeated its command with success.
+pub(super) fn named(state: &StateDir, name: &str, due: &[Due]) -> Result<Past, JournalError> {
     let mut past = Past::read(state, &state.find(name)?)?;
     // An ID begins with its time, so a run that continued another one has a greater ID.
     for id in state.all_runs()?.iter().rev().filter(|id| **id > past.id.clone()).cloned().collect::<Vec<_>>() {
         if let Ok(later) = Past::read(state, &id)
-            && later.goes_on_with(&past)
+            && (later.goes_on_with(&past) || (later.repeats(&past) && !past.has_due(due)))
         {
             past = later;
         }
     }
-    Ok(Meant { past, later: Vec::new() })
+    Ok(past)
 }
 
-/// Finds the newest run of a playbook with something left to do; if there is none, the newest run.
-///
-/// A run that was killed before it had recorded its command had done nothing, not even locked a host: it is only selected if there is no
-/// other run.
-pub(super) fn newest(state: &StateDir) -> Result<Option<Meant>, JournalError> {
-    let (mut later, mut unbegun) = (Vec::new(), None);
-    for id in state.all_runs()? {
-        match Past::read(state, &id) {
-            Ok(past) if past.state.command != "run" || past.state.check => {}
-            // Another run had the hosts, so this one did nothing.
-            Ok(past) if past.state.ended == Some(Fault::Locked.exit_code()) && past.state.recap.is_empty() => {
-                unbegun = unbegun.or(Some(past));
-            }
-            Ok(past) if !past.begun && !Journal::is_being_written(state, &id).unwrap_or(false) => {
-                unbegun = unbegun.or(Some(past));
-            }
-            Ok(past) if past.is_settled_by(&later) => later.push(past),
-            Ok(past) => return Ok(Some(Meant { past, later })),
-            Err(_) => {}
+/// Finds the newest run of a playbook. If that did nothing, and the run before it is an unfinished one of the same playbook, that one is meant: the
+/// operator had tried to continue it.
+pub(super) fn newest(state: &StateDir) -> Result<Option<Past>, JournalError> {
+    let mut newest: Option<Past> = None;
+    for past in all(state)? {
+        match &newest {
+            Some(newer) if newer.state.playbook != past.state.playbook || past.state.ended == Some(0) => break,
+            _ if !past.did_nothing(state) => return Ok(Some(past)),
+            Some(_) => {}
+            None => newest = Some(past),
         }
     }
-    let newest = later.into_iter().next().or(unbegun);
-    Ok(newest.map(|past| Meant { past, later: Vec::new() }))
+    Ok(newest)
+}
+
+/// Returns the runs with something left to do that no later run has done, the newest first.
+pub(super) fn unfinished(state: &StateDir, due: &[Due]) -> Result<Vec<Past>, JournalError> {
+    let runs: Vec<Past> = all(state)?.collect();
+    let mut open = Vec::new();
+    for (number, past) in runs.iter().enumerate() {
+        open.push(!past.did_nothing(state) && !past.is_settled_by(runs.get(..number).unwrap_or_default(), due));
+    }
+    Ok(runs.into_iter().zip(open).filter_map(|(past, is_open)| is_open.then_some(past)).collect())
+}
+
+/// Returns the real runs of playbooks whose journals can be read, the newest first.
+fn all(state: &StateDir) -> Result<impl Iterator<Item = Past>, JournalError> {
+    Ok(state.all_runs()?.into_iter().filter_map(|id| Past::read(state, &id).ok()).filter(Past::is_run))
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use crate::transport::BoxFuture;
 /// Returns the refusal of a task for which no gate would hold.
 pub(super) fn no_gate(host: &str, units: &[String], why: &str, next: &str) -> Failure {
     let what = format!("no gate can hold the stops of {}: {why}", units.join(", "));
-    let next = format!("{next}; or set `{GUARD}: none` to go on without a guard");
+    let next = format!("{next}; or set `{GUARD}: none` to continue without a guard");
     Failure::on(Fault::Refused, host, what).with_next(next)
 }
 

@@ -163,15 +163,17 @@ impl<'r> Engine<'r> {
         if self.interrupt.request() == StopRequest::None {
             return Ok(());
         }
-        Err(Halt::new(
-            Fault::Stopped,
-            "asked to stop; running work was finished",
-            match self.run.options.command.as_str() {
-                // A check run is not resumed.
-                "run" if !self.run.options.check => "`quorate resume` continues when you are ready".to_owned(),
-                _ => "run again when you are ready".to_owned(),
-            },
-        ))
+        let next = format!("{} when you are ready", self.again(""));
+        Err(Halt::new(Fault::Stopped, "asked to stop; running work was finished", next))
+    }
+
+    /// Returns how the operator continues this run, with these options of `quorate resume`.
+    pub(crate) fn again(&self, options: &str) -> String {
+        match self.run.options.command.as_str() {
+            // A check run is not resumed.
+            "run" if !self.run.options.check => format!("`quorate resume {}{options}` continues", self.run_id()),
+            _ => "run the command again".to_owned(),
+        }
     }
 
     /// Like `stop_if_asked`, for one host: a host whose tasks have stopped a member continues until that member is back, even if the run is asked to stop.
@@ -191,7 +193,7 @@ impl<'r> Engine<'r> {
         let (what, next) = match fault {
             Fault::Unreachable => ("unreachable", "fix the connection or login, then run again"),
             Fault::HostKey => ("presented an unknown host key", "find out why before anything else, then run again"),
-            _ => ("failed", "fix the cause, then run again; every step is re-checked"),
+            _ => ("failed", "fix the cause, then run again"),
         };
         let has_others = self.run.hosts().iter().any(|host| !self.hosts.of(host).is_to_blame());
         let consequence = if has_others { "no other host is touched" } else { "the run ends here" };

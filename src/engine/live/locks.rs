@@ -32,7 +32,7 @@ impl Operator {
         let Holder { run, from, .. } = holder;
         let elsewhere = from != &self.machine && (self.is_over)(run);
         let known = if elsewhere {
-            format!("its journal here does not show that, only {from} does: run `quorate runs` there")
+            format!("run `quorate runs` on {from} to find out")
         } else {
             "run `quorate runs` on its machine to find out".to_owned()
         };
@@ -120,7 +120,7 @@ mod tests {
         assert!(!operator.knows_over(&elsewhere));
         let next = operator.next(&elsewhere);
         assert!(
-            next.contains("only bastion2 does")
+            next.contains("run `quorate runs` on bastion2")
                 && next.contains("`quorate lock break -i INVENTORY --run 01DEAD --reason WHY`"),
             "{next}"
         );

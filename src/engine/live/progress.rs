@@ -26,6 +26,12 @@ pub(crate) struct Progress {
     pub(crate) started: bool,
     /// Whether the operator has asked not to be asked any more (`--step`).
     pub(crate) unasked: bool,
+    /// Hosts whose current task has done something, and was not seen to end.
+    pub(crate) cut_off: BTreeSet<String>,
+    /// The hosts whose addresses the journal has.
+    pub(crate) addressed: BTreeSet<String>,
+    /// What this run has taken over from earlier ones, by its position in the options.
+    pub(crate) taken_over: BTreeSet<usize>,
     /// Handlers that were notified again on a host because the resumed run had left them out.
     pub(crate) notified_again: BTreeSet<(String, String)>,
     /// Tasks of the resumed run, by their positions there, that have notified their handlers again.

@@ -26,6 +26,8 @@ pub(crate) enum Started<'b> {
     Passed(Group<'b>),
     /// The hosts run their handlers now.
     Flush(Group<'b>),
+    /// These hosts run their handlers, and then come to the task again.
+    FlushFirst(Vec<String>),
     /// The role is over for these hosts of the group.
     EndRole(Group<'b>, Vec<String>),
 }

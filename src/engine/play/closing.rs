@@ -12,17 +12,11 @@ use crate::events::Kind;
 use crate::inventory::Node;
 use crate::playbook::Play;
 
-/// The next step after the run's own window has closed: `resume` needs a new end.
-const AFTER_RUNS: &str = "`quorate resume --until TIME` continues in the next window";
-
-/// The next step after a play's window has closed. Each run evaluates the end again.
-const AFTER_PLAYS: &str = "`quorate resume` continues in the next window";
-
 /// Checks the end of the run's window, `--until`, if there is one: no run starts after it.
 pub(super) fn window_of_run(engine: &Engine<'_>) -> Result<(), Halt> {
     match engine.run.options.until {
         Some(time) => {
-            let closing = Closing::of(time, AFTER_RUNS);
+            let closing = closing_of_run(engine, time);
             announce_window(engine, &closing)?;
             if engine.permit.is_some() { closing.fits(None) } else { Ok(()) }
         }
@@ -36,16 +30,22 @@ pub(super) fn window_of_play(engine: &Engine<'_>, play: &Play, planned: &Planned
         return Ok(None);
     }
     if let Some(time) = engine.run.options.until {
-        return Ok(Some(Closing::of(time, AFTER_RUNS)));
+        return Ok(Some(closing_of_run(engine, time)));
     }
     let Some(node) = play.rolling.as_ref().and_then(|rolling| rolling.until.as_ref()) else { return Ok(None) };
     let text = rendered_until(engine, play, planned, node)?;
     // The end is relative to the time when the run was requested. Earlier plays may last beyond it, and then the rolling play does not start.
     let began = &engine.run.options.began;
     let time = window_end(&text, began).map_err(|why| input(format!("{}: {why}", node.place)))?;
-    let closing = Closing::of(time, AFTER_PLAYS);
+    // Each run evaluates the end again.
+    let closing = Closing::of(time, format!("{} in the next window", engine.again("")));
     announce_window(engine, &closing)?;
     Ok(Some(closing))
+}
+
+/// Returns the end of the run's own window, after which `resume` needs a new end.
+fn closing_of_run(engine: &Engine<'_>, time: jiff::Timestamp) -> Closing {
+    Closing::of(time, format!("{} in the next window", engine.again(" --until TIME")))
 }
 
 fn rendered_until(engine: &Engine<'_>, play: &Play, planned: &Planned, node: &Node) -> Result<String, Halt> {

@@ -31,6 +31,8 @@ pub(crate) struct Position {
     pub(crate) at: StepId,
     /// While the host runs its handlers, the handler from which it looks for the next one.
     pub(crate) handlers: Option<usize>,
+    /// Whether the host stays at its step when it has run its handlers.
+    pub(crate) stays: bool,
     /// Blocks in which the host failed without being rescued, and which it leaves through their `always`; with the fault if all hosts fail with it.
     pub(crate) failing: BTreeMap<usize, Option<Fault>>,
     /// Whether the host failed itself, and not only because another host did.
@@ -66,7 +68,7 @@ impl<'b> Course<'b> {
     pub(super) fn pass(&mut self, host: &str, handler: Option<usize>) {
         let Some(place) = self.places.get_mut(host) else { return };
         place.handlers = handler.map(|handler| handler + 1);
-        if handler.is_none() {
+        if handler.is_none() && !std::mem::take(&mut place.stays) {
             place.at = self.steps.after(place.at);
         }
     }
@@ -74,6 +76,12 @@ impl<'b> Course<'b> {
     /// Makes the hosts run their handlers now, and continue after that.
     pub(super) fn flush(&mut self, hosts: &[String]) {
         hosts.iter().for_each(|host| self.place(host).handlers = Some(0));
+    }
+
+    /// Makes the hosts run their handlers before their step.
+    pub(super) fn flush_and_stay(&mut self, hosts: &[String]) {
+        self.flush(hosts);
+        hosts.iter().for_each(|host| self.place(host).stays = true);
     }
 
     /// Ends the role of a task for some of its hosts; the others go on.
@@ -91,6 +99,7 @@ impl<'b> Course<'b> {
     pub(crate) fn leave(&mut self, host: &str, list: usize, fatal: Option<Fault>) {
         let Some(place) = self.places.get_mut(host) else { return };
         place.handlers = None;
+        place.stays = false;
         place.at = match self.steps.after_failure(list) {
             Next::Rescue(at) => at,
             Next::Out { at, block } => {

@@ -1,5 +1,6 @@
 //! Executes a run: its plays one after the other, and then its exit code.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::engine::cluster::asker::Asker;
@@ -88,7 +89,26 @@ async fn all_plays(engine: &Engine<'_>) -> Result<(), Halt> {
             return Err(engine.all_failed(&planned.hosts));
         }
     }
+    name_untaken(engine);
     engine.progress(|progress| progress.refused.take()).map_or(Ok(()), Err)
+}
+
+/// Names the handlers that stay due because this run has not worked on their hosts.
+fn name_untaken(engine: &Engine<'_>) {
+    let taken = engine.progress(|progress| progress.taken_over.clone());
+    let mut runs: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for (_, due) in engine.run.options.due.iter().enumerate().filter(|(number, _)| !taken.contains(number)) {
+        if due.handlers.iter().any(|handler| !handler.after_failure) {
+            runs.entry(&due.run).or_default().insert(&due.host);
+        }
+    }
+    for (run, hosts) in runs {
+        let hosts = Vec::from_iter(hosts).join(", ");
+        engine.warn_once(format!(
+            "handlers of run {run} are still due on {hosts}: this run left these hosts out, or has other addresses for them; \
+             `quorate resume {run}` runs the handlers, and `--forget` with it drops them"
+        ));
+    }
 }
 
 /// Emits the first events of a run.
@@ -150,7 +170,8 @@ async fn detach(engine: &Engine<'_>) -> u8 {
     for (host, act) in engine.progress(|progress| std::mem::take(&mut progress.at_work)) {
         engine.warn_once(format!(
             "detached from {host}, where quorate had started to {act}: a transaction that runs there finishes \
-             by itself; `quorate resume` checks it and continues"
+             by itself; `quorate resume {}` checks it and continues",
+            engine.run_id()
         ));
     }
     code

@@ -4,6 +4,8 @@ pub(crate) mod at_work;
 pub(crate) mod batch;
 pub(crate) mod closing;
 pub(crate) mod course;
+pub(crate) mod debt;
+pub(crate) mod earlier;
 pub(crate) mod ends;
 pub(crate) mod execute;
 pub(crate) mod naming;

@@ -106,6 +106,20 @@ impl TaskResult {
         self.result.contains_key(NOT_RUN) || matches!(self.status, Status::Failed | Status::Unreachable)
     }
 
+    /// Whether an item of the task's loop has succeeded with a change.
+    pub(super) fn has_changed_items(&self) -> bool {
+        let mut items = self.result.get("results").and_then(Value::as_array).into_iter().flatten();
+        items.any(|item| item.get("changed") == Some(&true.into()) && item.get("failed") != Some(&true.into()))
+    }
+
+    /// Whether the task was skipped because of its conditions, or because its loop has no items.
+    pub(super) fn is_ruled_out(&self) -> bool {
+        let is_unmet = |result: &Value| result.get("false_condition").is_some();
+        let items = self.result.get("results").and_then(Value::as_array);
+        self.status == Status::Skipped
+            && (self.result.contains_key("false_condition") || items.is_some_and(|items| items.iter().all(is_unmet)))
+    }
+
     /// Creates the result of a failure before any module ran.
     pub(crate) fn failure(fault: Fault, msg: impl Into<String>) -> Self {
         Self::from_answer(Err(Failure::new(fault, msg)))

@@ -226,6 +226,12 @@ impl<'p> Steps<'p> {
         later.find(|id| matches!(self.at(*id), Some(Step::Section))).unwrap_or(StepId::END)
     }
 
+    /// Returns the number of the section that contains a step, from 0.
+    pub(super) fn section_of(&self, at: StepId) -> usize {
+        let outermost = self.outwards(self.list_at(at)).last().unwrap_or_default();
+        self.lists.iter().take(outermost).filter(|part| matches!(part, Part::Section { .. })).count()
+    }
+
     /// Whether a step is in a list, or in a list within it.
     pub(crate) fn holds(&self, list: usize, at: StepId) -> bool {
         self.outwards(self.list_at(at)).any(|around| around == list)

@@ -41,7 +41,7 @@ impl Halt {
     pub(crate) fn summarizing(fault: Fault, cause: &Cause) -> Self {
         let next = match fault {
             Fault::Stopped => "run again when you are ready",
-            _ => cause.next.as_deref().unwrap_or("check the cluster, then run again; every step is re-checked"),
+            _ => cause.next.as_deref().unwrap_or("check the cluster, then run again"),
         };
         let summary = cause.summary();
         Self { host: summary.host, ..Self::new(fault, summary.what, next) }

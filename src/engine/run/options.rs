@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::events::Changed;
+use crate::events::{Changed, Due};
 use crate::inventory::{Entry, Vault};
 use crate::modules::guard::{GUARDS, Guards};
 use crate::playbook::Search;
@@ -31,9 +31,11 @@ pub struct Options {
     pub folder: PathBuf,
     /// The ID of the run that this one resumes.
     pub resumes: Option<String>,
-    /// Handlers that the resumed run has left out, each with its hosts.
+    /// The handlers that earlier runs of the playbook have left due.
+    pub due: Vec<Due>,
+    /// Handlers that the resumed run has left out, each with its hosts, if its journal has only their names.
     pub left_handlers: Vec<(String, Vec<String>)>,
-    /// Tasks that changed a host in the resumed run, and whose handlers may not have run.
+    /// Tasks that changed a host in the resumed run, and whose handlers may not have run, if its journal does not name them.
     pub changed_before: Vec<Changed>,
     /// The ID of the previous playbook's run, if one command runs several playbooks.
     pub follows: Option<String>,
@@ -105,6 +107,7 @@ impl Options {
             arguments: Vec::new(),
             folder: PathBuf::new(),
             resumes: None,
+            due: Vec::new(),
             left_handlers: Vec::new(),
             changed_before: Vec::new(),
             follows: None,
@@ -133,6 +136,11 @@ impl Options {
             vault: Vault::default(),
             may_lack_variables: false,
         }
+    }
+
+    /// Whether no option leaves tasks out.
+    pub(crate) fn runs_all_tasks(&self) -> bool {
+        self.tags.only.is_empty() && self.tags.skip.is_empty() && self.start_at.is_none() && !self.step
     }
 
     /// Returns the playbook's folder; `.` if its path names none.

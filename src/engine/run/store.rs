@@ -93,7 +93,7 @@ impl Store {
     }
 
     /// Returns the value that was set or registered under that name.
-    pub(super) fn set_value(&self, host: &str, name: &str) -> Option<Value> {
+    pub(crate) fn set_value(&self, host: &str, name: &str) -> Option<Value> {
         self.look(host, |learned| learned.set.get(name).cloned())
     }
 

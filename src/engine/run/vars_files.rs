@@ -52,7 +52,7 @@ impl VarsFiles {
             }
             if !found {
                 let shown = item.as_str().map_or_else(|| item.to_json().to_string(), ToOwned::to_owned);
-                return Err(Problem::new(&item.place, format!("no file can be meant by {shown}")));
+                return Err(Problem::new(&item.place, format!("{shown} is not the name of a file")));
             }
         }
         self.items.extend_from_slice(items);

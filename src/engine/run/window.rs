@@ -21,7 +21,7 @@ pub(crate) struct Closing {
     /// The end as displayed.
     pub(crate) said: String,
     /// The operator's next step once the window has closed.
-    next: &'static str,
+    next: String,
 }
 
 /// Returns the time that `--until` or `until:` names, as seen at `now`: the next occurrence of a time of day, today or tomorrow; a date and time; or
@@ -76,10 +76,10 @@ fn read_window(from: &str, to: &str, now: &Zoned) -> Result<Timestamp, jiff::Err
 }
 
 impl Closing {
-    pub(crate) fn of(time: Timestamp, next: &'static str) -> Self {
+    pub(crate) fn of(time: Timestamp, next: impl Into<String>) -> Self {
         let left = Duration::try_from(time.duration_since(Timestamp::now())).unwrap_or_default();
         let said = time.to_zoned(TimeZone::system()).strftime("%Y-%m-%d %H:%M:%S %:z").to_string();
-        Self { at: Instant::now() + left, said, next }
+        Self { at: Instant::now() + left, said, next: next.into() }
     }
 
     /// Checks that one more turn fits, given the duration of the slowest turn so far.
@@ -102,7 +102,7 @@ impl Closing {
     }
 
     fn halt(&self, reason: String) -> Result<(), Halt> {
-        Err(Halt::new(Fault::Stopped, reason, self.next))
+        Err(Halt::new(Fault::Stopped, reason, &self.next))
     }
 }
 
@@ -150,7 +150,8 @@ mod tests {
 
     #[test]
     fn a_turn_must_fit_with_a_margin_of_half_its_time() {
-        let closing = Closing { at: Instant::now() + Duration::from_secs(100), said: "then".to_owned(), next: "" };
+        let closing =
+            Closing { at: Instant::now() + Duration::from_secs(100), said: "then".to_owned(), next: "".to_owned() };
         let seconds = |seconds| Some(Duration::from_secs(seconds));
         assert!(closing.fits(None).is_ok() && closing.fits(seconds(60)).is_ok());
         let halt = closing.fits(seconds(70)).unwrap_err();

@@ -42,6 +42,8 @@ pub use hosts::{Host, Inventory, Vars, Warning};
 pub use node::{Entry, Node, NodeValue, ScalarStyle};
 pub use source::{Place, Problem, Source, nearest};
 pub use truth::truth;
+#[doc(hidden)]
+pub use vault::MASK;
 pub use vault::{DEFAULT_ID, Vault, VaultError, VaultKey, VaultKeys, is_encrypted};
 pub use written_path::written_path;
 pub use yaml::{from_yaml, from_yaml_all};

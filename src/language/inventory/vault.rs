@@ -15,6 +15,7 @@ use zeroize::Zeroizing;
 
 use self::envelope::Envelope;
 pub use self::envelope::{DEFAULT_ID, is_encrypted};
+pub use self::masking::MASK;
 use self::masking::Secrets;
 use super::{Node, NodeValue, Place, Problem, ScalarStyle, Source, text_of};
 

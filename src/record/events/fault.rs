@@ -22,7 +22,7 @@ pub enum Fault {
     Disk,
     /// Locked by another run: 8.
     Locked,
-    /// A certificate has ended or ends soon, and the command was asked to fail for that: 9.
+    /// A certificate has expired or expires soon, and the command was asked to fail for that: 9.
     CertificateEnds,
     /// A member was rolled back to its old binary and is healthy: 10.
     RolledBack,
@@ -76,12 +76,12 @@ impl Fault {
             Self::HostKey => "a host key is unknown or changed",
             Self::Disk => "this machine's disk or journal is not writable",
             Self::Locked => "locked by another run",
-            Self::CertificateEnds => "a certificate has ended or ends soon",
-            Self::RolledBack => "one member rolled back to its old binary and healthy; halted",
+            Self::CertificateEnds => "a certificate has expired or expires soon",
+            Self::RolledBack => "halted: one member was rolled back to its old binary, and is healthy",
             Self::MemberDown => "one member down or unhealthy, the quorum holds",
             Self::QuorumLost => "quorum lost or not known to hold",
             Self::OutcomeUnknown => "the outcome on a host is not known yet",
-            Self::ForwardOnly => "all members are new, but the upgrade is not finished; forward only",
+            Self::ForwardOnly => "all members run the new release, but the upgrade is not finished; do not go back",
             Self::StopToCome => "a stop is still to come, and no gate holds it",
             Self::Stopped => "stopped at a safe point",
         }

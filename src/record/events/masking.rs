@@ -23,6 +23,10 @@ pub(super) fn mask(kind: &mut Kind, mask: &Mask) {
             in_value(item, mask);
             in_map(result, mask);
         }
+        Kind::HandlersTakenOver(taken) => {
+            let of_handlers = taken.due.finished.iter_mut().map(|finished| &mut finished.variables);
+            taken.due.variables.iter_mut().chain(of_handlers).for_each(|variables| in_map(&mut variables.values, mask));
+        }
         Kind::RoundStarted { item, .. } => in_value(item, mask),
         Kind::Progress { act, text, .. } => {
             in_text(act, mask);
@@ -36,6 +40,8 @@ pub(super) fn mask(kind: &mut Kind, mask: &Mask) {
         Kind::TaskStarted { name: text, .. }
         | Kind::TaskGoesOn { name: text, .. }
         | Kind::Retry { task: text, .. }
+        | Kind::HandlersLeft { handler: text, .. }
+        | Kind::HandlerInherited { handler: text, .. }
         | Kind::ActBegins { act: text, .. }
         | Kind::ActPlanned { act: text, .. }
         | Kind::OptionRewritten { what: text, .. }

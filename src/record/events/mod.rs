@@ -1,6 +1,8 @@
 //! The stream of a run's events: the terminal, JSON output and the journal read it, and the run's state is folded from it.
 
 mod cause;
+mod due;
+mod dues;
 mod earlier;
 mod emitter;
 mod fault;
@@ -15,6 +17,8 @@ mod state;
 mod stream;
 
 pub use cause::Cause;
+pub use due::{Due, DueHandler, Finished, Notice, Restart, Sets, TakenOver, Tracked, Variables, fingerprint};
+pub use dues::Dues;
 pub use earlier::cause_in;
 pub(crate) use earlier::{advises_resume, margin_by_clusters, with_fields, without_unreachable};
 pub use emitter::Emitter;

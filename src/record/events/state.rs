@@ -209,6 +209,11 @@ impl State {
             Kind::PathFound { .. } => self.path_found = true,
             Kind::Unknown => self.unknown += 1,
             Kind::WindowEnds { .. }
+            | Kind::TaskTracked(_)
+            | Kind::HandlersDue { .. }
+            | Kind::HandlersTakenOver(_)
+            | Kind::HandlerInherited { .. }
+            | Kind::RestartAhead { .. }
             | Kind::PlayStarted { .. }
             | Kind::PlaySkipped { .. }
             | Kind::RoundStarted { .. }

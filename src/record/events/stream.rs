@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::{Cause, Fault};
+use super::{Cause, DueHandler, Fault, Restart, TakenOver, Tracked};
 
 /// One event of a run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -442,6 +442,37 @@ pub enum Kind {
     Warning {
         /// The text of the warning.
         text: String,
+    },
+    /// The task that starts next may notify handlers, is one, or sets variables that they may need.
+    TaskTracked(Box<Tracked>),
+    /// Exactly these handlers are now due on these hosts in a play.
+    HandlersDue {
+        /// The play, as in [`Due`](super::Due).
+        play: String,
+        /// The hosts.
+        hosts: Vec<String>,
+        /// The handlers; none if all have run.
+        handlers: Vec<DueHandler>,
+    },
+    /// The run has taken over the handlers that an earlier one left due on a host.
+    HandlersTakenOver(Box<TakenOver>),
+    /// An earlier run has notified a handler that did not run.
+    HandlerInherited {
+        /// The handler's name.
+        handler: String,
+        /// The hosts on which it is due.
+        hosts: Vec<String>,
+        /// The run that notified it.
+        run: String,
+        /// Whether this run notifies it again. Otherwise only `quorate resume` does.
+        runs: bool,
+    },
+    /// A handler is about to restart a member's unit, or its host.
+    RestartAhead {
+        /// The handler's host.
+        host: String,
+        /// The restart.
+        restart: Restart,
     },
     /// A handler was notified but did not succeed, because its hosts failed or the run ended.
     HandlersLeft {

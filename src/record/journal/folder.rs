@@ -125,6 +125,6 @@ impl StateDir {
 }
 
 /// Makes a new name in a folder durable, which needs a sync of the folder itself (fsync(2)).
-fn sync_folder(path: &Path) -> Result<(), JournalError> {
+pub(super) fn sync_folder(path: &Path) -> Result<(), JournalError> {
     fs::File::open(path).and_then(|folder| folder.sync_all()).map_err(JournalError::io("sync", path))
 }

@@ -3,14 +3,18 @@
 //! Each line contains the sum of the previous one, so that a line that was changed, removed or inserted later is detected and named. A journal
 //! that was cut at its end or completely rewritten is detected by its head, which the run has shown.
 
+mod backlog;
 mod folder;
+mod left;
 mod line;
 mod read;
 mod retention;
 mod soon;
 mod write;
 
+pub use backlog::Backlog;
 pub use folder::StateDir;
+pub use left::Left;
 pub use read::{Reading, Unsound, Written};
 pub use retention::Retention;
 pub use write::{Head, Journal};

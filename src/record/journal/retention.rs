@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use super::{Journal, JournalError, StateDir};
+use super::{Backlog, Journal, JournalError, StateDir};
 
 /// Which runs are kept: the newest ones, and all younger ones. A run goes only if it is neither.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,7 +25,8 @@ const LOOKED_AT: usize = 50;
 const GOING: &str = ".old";
 
 impl StateDir {
-    /// Removes the runs that need not be kept, and what killed runs have left behind. A run that is still running stays. Returns how many were removed.
+    /// Removes the runs that need not be kept, and what killed runs have left behind. A run stays while it is running or has handlers due.
+    /// Returns how many were removed.
     ///
     /// # Errors
     /// When the folder cannot be read, or a run cannot be removed.
@@ -41,7 +42,15 @@ impl StateDir {
             }
         }
         let mut removed = 0;
-        for id in runs.iter().skip(keep.runs).filter(|id| age_of(id) > keep.age && ended(id)) {
+        let mut old: Vec<&String> =
+            runs.iter().skip(keep.runs).filter(|id| age_of(id) > keep.age && ended(id)).collect();
+        if !old.is_empty() {
+            for backlog in Backlog::all(self)? {
+                let listed = backlog.runs()?;
+                old.retain(|id| !listed.contains(id));
+            }
+        }
+        for id in old {
             let folder = self.run(id)?;
             // Its name goes first, so that a run that is removed only in part does not look like one.
             let going = folder.with_file_name(format!(".{id}{GOING}"));

@@ -11,7 +11,7 @@ use rustix::fs::{FallocateFlags, fallocate};
 use rustix::io::Errno;
 
 use super::soon::Soon;
-use super::{JournalError, StateDir, line};
+use super::{Backlog, JournalError, StateDir, line};
 use crate::events::{Event, Fault, Kind, Sink, SinkError, Status};
 
 /// Disk space that is reserved before anything is started, so that a disk that fills up later does not end a run. A rolling play on three
@@ -32,6 +32,8 @@ pub struct Journal {
     head: Head,
     broken: Option<SinkError>,
     soon: Soon,
+    /// The backlog that the run enters before it can leave a handler due, and the run's ID.
+    backlog: Option<(Backlog, String)>,
 }
 
 /// The head of a journal's chain: the sum of its last line, available once the run's end is written.
@@ -70,7 +72,14 @@ impl Journal {
             Ok(file)
         })?;
         let (prev, head) = (line::first_sum(id), Head::default());
-        Ok(Self { folder, file, empty: true, prev, head, broken: None, soon: Soon::default() })
+        Ok(Self { folder, file, empty: true, prev, head, broken: None, soon: Soon::default(), backlog: None })
+    }
+
+    /// Makes the handlers that run `id` leaves due known to later runs.
+    #[must_use]
+    pub fn with_backlog(mut self, backlog: Backlog, id: &str) -> Self {
+        self.backlog = Some((backlog, id.to_owned()));
+        self
     }
 
     /// Returns the run's own folder.
@@ -93,6 +102,9 @@ impl Journal {
         };
         if let Some(why) = self.soon.failed() {
             return Err(failed("sync", &why, &self.folder));
+        }
+        if let Some((backlog, id)) = self.backlog.take_if(|_| may_leave_handlers(&event.kind)) {
+            backlog.enter(&id).map_err(|error| failed("list", &error, &self.folder))?;
         }
         let line = line::of_event(event, &self.prev, self.empty)
             .map_err(|error| failed("encode for", &error, &self.folder))?;
@@ -137,6 +149,14 @@ fn take_room(file: &File) -> std::io::Result<()> {
     }
 }
 
+fn may_leave_handlers(kind: &Kind) -> bool {
+    match kind {
+        Kind::TaskTracked(task) => !task.notices.is_empty(),
+        Kind::HandlersDue { .. } | Kind::HandlersTakenOver(_) => true,
+        _ => false,
+    }
+}
+
 /// When an event must be on the disk.
 enum Wanted {
     /// Before the run continues.
@@ -169,6 +189,7 @@ fn wanted(kind: &Kind) -> Wanted {
         {
             Wanted::Soon
         }
+        Kind::HandlersDue { .. } => Wanted::Soon,
         _ => Wanted::Whenever,
     }
 }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use super::escaped_line;
 use super::hosts::{named, together};
 use super::value::lines;
+use super::{advice, escaped_line};
 use crate::events::{Event, Sink, SinkError, State, TaskFailure};
 
 /// The number of reasons that are shown, each with its hosts.
@@ -45,7 +45,9 @@ impl Brief {
             text.push_str(&format!("\n  {}: {why}", named(hosts, false)));
         }
         if let Some(halt) = &state.halt {
-            text.push_str(&format!("\n  {}\n  next: {}", lines(&halt.reason), escaped_line(&halt.next)));
+            text.push_str(&format!("\n  {}\n  next: {}", lines(&halt.reason), advice::after_halt(&state, halt)));
+        } else if advice::is_resumable(&state) {
+            text.push_str(&format!("\n  next: {}", advice::unfinished(&state)));
         }
         if let Some(run) = &state.run {
             text.push_str(&format!("\n  full output: quorate report {}", escaped_line(run)));

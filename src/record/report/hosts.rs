@@ -1,11 +1,15 @@
 //! Names of hosts in texts for people: hosts of which the same is said stand together.
 
+use std::collections::BTreeSet;
+
 use indexmap::IndexMap;
 
 use super::value::line;
 
 /// Maximum number of names to show of a long list; its length then says more than the names.
 const NAMED: usize = 16;
+/// The number of hosts that a sentence names.
+const FEW: usize = 3;
 
 /// Names the hosts, and counts them if there are several. A long list is cut, unless `all` are wanted.
 pub(super) fn named<H: AsRef<str>>(hosts: &[H], all: bool) -> String {
@@ -25,6 +29,15 @@ pub(super) fn together<'t>(said: impl IntoIterator<Item = (&'t str, &'t str)>) -
         groups.entry(text).or_default().push(host);
     }
     groups
+}
+
+/// Names the first few hosts in a sentence, and counts the others.
+pub(super) fn first_few(hosts: &BTreeSet<&str>) -> String {
+    let shown: Vec<String> = hosts.iter().take(FEW).map(|host| line(host)).collect();
+    match hosts.len().saturating_sub(FEW) {
+        0 => shown.join(", "),
+        more => format!("{} and {more} more", shown.join(", ")),
+    }
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! The output of a run for people and programs: each part reads events and nothing else.
 
+mod advice;
 mod brief;
 mod diff;
 mod downtime;

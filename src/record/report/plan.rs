@@ -133,7 +133,7 @@ impl<W: Write + Send> Plan<W> {
             Kind::TaskEnded { host, task, status, changed, fault, result, diff, place, .. } => {
                 if self.left_out.remove(host) {
                     self.unforeseen.insert(if place.is_empty() { task.clone() } else { place.clone() });
-                    self.step(host, &format!("run {}; its changes are not known beforehand", named(task, place)));
+                    self.step(host, &format!("run {}; quorate cannot predict what it changes", named(task, place)));
                     self.takes_time(host);
                 }
                 let why = reason(result);
@@ -156,8 +156,12 @@ impl<W: Write + Send> Plan<W> {
                 if text.is_empty() { text } else { self.closed() + &text }
             }
             Kind::Warning { text } => self.style.paint(Tone::Warning, &format!("[WARNING]: {}\n", line(text))),
-            Kind::HandlersLeft { handler, hosts } => {
-                self.style.paint(Tone::Warning, &format!("{}\n", value::of_left_handler(handler, hosts, None)))
+            Kind::HandlersLeft { handler, hosts } => self
+                .style
+                .paint(Tone::Warning, &format!("{}\n", value::of_left_handler(handler, hosts, "`quorate resume`"))),
+            Kind::HandlerInherited { handler, hosts, run, runs } => {
+                let text = value::of_inherited_handler(handler, hosts, run, *runs);
+                self.closed() + &self.style.paint(Tone::Warning, &format!("{text}\n"))
             }
             Kind::WayChanged { host, through, why } => {
                 self.style.paint(Tone::Warning, &format!("{}\n", value::of_way(host, through, why)))
@@ -245,22 +249,22 @@ impl<W: Write + Send> Plan<W> {
 
     fn end(&self, code: u8) -> String {
         let time = match (self.in_all.is_zero(), self.some_unknown) {
-            (true, _) => "no earlier run shows how long it takes".to_owned(),
-            (false, true) => format!("{} plus steps without an earlier run", seconds(self.in_all)),
+            (true, _) => "unknown, since these steps have not run here before".to_owned(),
+            (false, true) => format!("more than {}, since some steps have not run here before", seconds(self.in_all)),
             (false, false) => format!("about {}, based on earlier runs", seconds(self.in_all)),
         };
-        let runs = match self.unforeseen.len() {
+        let unforeseen = match self.unforeseen.len() {
             0 => String::new(),
-            1 => "1 task would run whose changes are not known beforehand; ".to_owned(),
-            many => format!("{many} tasks would run whose changes are not known beforehand; "),
+            1 => "quorate cannot predict what 1 task would change\n".to_owned(),
+            many => format!("quorate cannot predict what {many} tasks would change\n"),
         };
-        let time = match code {
-            _ if self.refused => "a run would not do this".to_owned(),
-            1.. => "the plan is not complete, since the check could not go on everywhere".to_owned(),
-            0 if !self.some_acts && runs.is_empty() => "no change is planned".to_owned(),
-            0 => time,
+        let outlook = match code {
+            _ if self.refused => "a run would be refused".to_owned(),
+            1.. => "the plan is incomplete, since the check failed on some hosts".to_owned(),
+            0 if !self.some_acts && unforeseen.is_empty() => "no change is planned".to_owned(),
+            0 => format!("a run checks the order again before each host\nexpected time: {time}"),
         };
-        format!("\nnothing was changed; {runs}{time}; the order is checked again before each host\nexit {code}\n")
+        format!("\n{unforeseen}nothing was changed; {outlook}\nexit {code}\n")
     }
 }
 

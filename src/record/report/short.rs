@@ -6,14 +6,10 @@ use std::time::Duration;
 use jiff::tz::TimeZone;
 
 use super::downtime::{self, Downtime, Known};
+use super::hosts::first_few;
 use super::value::line;
-use super::{duration, escaped_line};
-use crate::events::{
-    Event, Fault, Kind, Margin, Rolled, Standing, State, Status, advises_resume, margin_by_clusters, with_fields,
-};
-
-/// The number of hosts that are named; more are counted.
-const NAMED: usize = 3;
+use super::{advice, duration, escaped_line};
+use crate::events::{Event, Fault, Kind, Margin, Rolled, Standing, State, Status, margin_by_clusters, with_fields};
 
 /// The answers to what people ask about a run. All texts are harmless for a terminal.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,7 +40,7 @@ impl Short {
             changed: changed(&state, events),
             down: how_long(&down, &unasked(&state)),
             served: served(&state, events, &down),
-            next: next(&state, goes_on),
+            next: advice::next(&state, goes_on),
         }
     }
 }
@@ -122,10 +118,13 @@ fn changed(state: &State, events: &[Event]) -> String {
             _ => None,
         };
         let (hosts, tasks): (BTreeSet<_>, BTreeSet<_>) = events.iter().filter_map(of_event).unzip();
-        let would = if state.check { "nothing yet; a run would change " } else { "" };
+        let hosts = counted(hosts.len(), "host");
         return match tasks.len() {
             0 => "nothing".to_owned(),
-            tasks => format!("{would}something in {} on {}", counted(tasks, "task"), counted(hosts.len(), "host")),
+            tasks if state.check => {
+                format!("nothing yet; {} would change something, on {hosts}", counted(tasks, "task"))
+            }
+            tasks => format!("{} changed something, on {hosts}", counted(tasks, "task")),
         };
     }
     parts.join(", ")
@@ -136,14 +135,6 @@ fn counted(number: usize, what: &str) -> String {
 }
 
 /// Names a few hosts, and counts the others.
-fn named(hosts: &BTreeSet<&str>) -> String {
-    let shown: Vec<String> = hosts.iter().take(NAMED).map(|host| line(host)).collect();
-    match hosts.len().saturating_sub(NAMED) {
-        0 => shown.join(", "),
-        more => format!("{} and {more} more", shown.join(", ")),
-    }
-}
-
 fn unasked(state: &State) -> BTreeSet<&str> {
     state.unasked.iter().map(String::as_str).collect()
 }
@@ -162,14 +153,14 @@ fn how_long(down: &[Downtime], unasked: &BTreeSet<&str>) -> String {
         parts.push(format!("{} for {range}{again}", counted(measured.len(), "member")));
     }
     if let Some(most) = lengths(down, Known::AtMost).max() {
-        parts.push(format!("{} for {} at most", named(&hosts(down, Known::AtMost)), duration(most)));
+        parts.push(format!("{} for {} at most", first_few(&hosts(down, Known::AtMost)), duration(most)));
     }
     let lost = hosts(down, Known::NotBack);
     if !lost.is_empty() {
-        parts.push(format!("{} not seen to come back", named(&lost)));
+        parts.push(format!("{} not seen to come back", first_few(&lost)));
     }
     if !unasked.is_empty() {
-        parts.push(format!("{} for an unknown time", named(unasked)));
+        parts.push(format!("{} for an unknown time", first_few(unasked)));
     }
     if parts.is_empty() { "no member was stopped".to_owned() } else { parts.join("; ") }
 }
@@ -190,9 +181,9 @@ fn served(state: &State, events: &[Event], down: &[Downtime]) -> String {
         state.clusters.iter().flat_map(|seen| &seen.unguarded).map(String::as_str).collect();
     match state.worst() {
         Some(Fault::QuorumLost) => "the cluster lost its quorum, or it is not known to have one".to_owned(),
-        _ if !unguarded.is_empty() => format!("not known: the guard was off on {}", named(&unguarded)),
+        _ if !unguarded.is_empty() => format!("not known: the guard was off on {}", first_few(&unguarded)),
         _ if !state.unasked.is_empty() => {
-            format!("not known: the guard was not asked about a stop on {}", named(&unasked(state)))
+            format!("not known: the guard was not asked about a stop on {}", first_few(&unasked(state)))
         }
         _ if down.is_empty() => "not affected".to_owned(),
         _ if keeps_quorum == Some(false) && smallest_cluster(state) > 2 => {
@@ -231,36 +222,6 @@ fn narrowest_margin(state: &State, events: &[Event]) -> Option<Margin> {
 /// Returns the size of the smallest cluster that the run saw at its end; 0 if it saw none.
 fn smallest_cluster(state: &State) -> usize {
     state.clusters.iter().filter_map(|seen| usize::try_from(seen.members).ok()).min().unwrap_or_default()
-}
-
-fn next(state: &State, goes_on: bool) -> String {
-    let run = state.run.as_deref().map(line).unwrap_or_default();
-    // A job's run had keys that only its service has, so its service repeats it.
-    let again = match state.job() {
-        Some(job) => format!("`quorate job start {}`", line(job)),
-        None => format!("`quorate resume {run}`"),
-    };
-    // A single command is not kept as a playbook is.
-    let again = if state.command == "exec" { "run the command again".to_owned() } else { again };
-    let halted = state.halt.as_ref().map(|halt| halt.next.as_str()).filter(|next| !next.is_empty());
-    if let Some(next) = halted.filter(|next| state.job().is_none() || !advises_resume(next)) {
-        return line(next);
-    }
-    match state.ended {
-        Some(20) if halted.is_some() => format!("the job's timer starts it again; or {again}"),
-        Some(0) if state.check => "run it without --check to apply the changes".to_owned(),
-        Some(0) if !state.to_come.is_empty() => {
-            let hosts = named(&state.to_come.iter().map(|stop| stop.host.as_str()).collect());
-            let first = state.to_come.iter().filter_map(|stop| stop.due).min();
-            let from = first.map(|due| format!(" from {}", due.strftime("%F %R UTC"))).unwrap_or_default();
-            format!("a stop may still come on {hosts}{from}; `quorate report {run}` says which")
-        }
-        Some(0) if state.left_handlers.is_empty() => "nothing is left to do".to_owned(),
-        Some(_) => format!("see why with `quorate report {run}`, then {again}"),
-        None if goes_on => "wait for its end".to_owned(),
-        None if state.command == "exec" => again,
-        None => format!("{again}, which checks every host again"),
-    }
 }
 
 #[cfg(test)]

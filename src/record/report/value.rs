@@ -125,13 +125,25 @@ pub(super) fn of_item(item: &Value) -> String {
     line(&item.as_str().map_or_else(|| item.to_string(), str::to_owned))
 }
 
-/// Describes a handler that did not run. The run has to be named: a later one that fails too knows nothing of the handler.
-pub(super) fn of_left_handler(handler: &str, hosts: &[String], run: Option<&str>) -> String {
+/// Describes a handler that did not run. `again` is the command that continues the run.
+pub(super) fn of_left_handler(handler: &str, hosts: &[String], again: &str) -> String {
     let (handler, hosts) = (line(handler), line(&hosts.join(", ")));
-    let run = run.map(|run| format!(" {}", line(run))).unwrap_or_default();
     format!(
-        "[WARNING]: the handler `{handler}` was notified on {hosts} but did not succeed there; `quorate resume{run}` runs it, any other run only if \
-         something changes again"
+        "[WARNING]: the handler `{handler}` is still due on {hosts}: it was notified, but has not succeeded there; {again} runs it"
+    )
+}
+
+/// Describes a handler that an earlier run has left due. `runs` says whether this run notifies it again.
+pub(super) fn of_inherited_handler(handler: &str, hosts: &[String], run: &str, runs: bool) -> String {
+    let (handler, hosts, run) = (line(handler), line(&hosts.join(", ")), line(run));
+    if runs {
+        return format!(
+            "due: the handler `{handler}` on {hosts}: run {run} did not finish it, so this run notifies it again"
+        );
+    }
+    format!(
+        "[WARNING]: the handler `{handler}` has not run on {hosts}, since run {run} failed; `quorate resume {run}` runs it, and `--forget` with it \
+         drops it"
     )
 }
 

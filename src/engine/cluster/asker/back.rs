@@ -34,7 +34,7 @@ impl Asker<'_> {
                     if failure.fault != Fault::Unreachable {
                         halt.next = format!(
                             "find the cause on {0} and restart {1} there. If this run changed files on other members' hosts too, correct them \
-                             before anything restarts these members. A second run notifies no handler for files that are already changed",
+                             before anything restarts these members: the next run notifies the handlers that are still due",
                             on.host,
                             on.units.join(", ")
                         );

@@ -230,7 +230,7 @@ impl Members {
 
     /// Returns the failure of a task that did not start because no more permissions are given.
     pub(crate) fn not_started(host: &str) -> Failure {
-        let what = "the task did not run here; its member keeps running";
+        let what = "the run ended before this host's turn; its member keeps running";
         let mut failure = Failure::on(Fault::Stopped, host, what);
         failure.result.insert(NOT_RUN.to_owned(), true.into());
         failure

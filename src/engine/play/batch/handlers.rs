@@ -1,12 +1,10 @@
 //! Handlers: tasks that run at the end of a section because something changed.
 
-use std::collections::BTreeMap;
-
-use crate::engine::play::naming::own_name;
-use crate::engine::play::outcome::TaskResult;
+use crate::engine::play::debt::{Origin, Stage};
+use crate::engine::play::naming::{numbered, own_name, task_key};
 use crate::engine::run::halt::{Break, input};
 use crate::engine::run::scope::HostScope;
-use crate::events::{Changed, Kind};
+use crate::events::DueHandler;
 use crate::inventory::nearest;
 use crate::modules::arguments::boolean;
 use crate::playbook::{Directives, Handler};
@@ -25,8 +23,35 @@ impl<'b> Batch<'b> {
         }
     }
 
-    /// Records that a host notified these handlers.
-    pub(crate) fn notify(&mut self, host: &str, names: &[String]) -> Result<(), Break> {
+    /// Gives each new handler the name by which another run finds it.
+    pub(super) fn key_handlers(&mut self) {
+        for handler in self.handlers.iter().skip(self.handler_keys.len()) {
+            let name = task_key(&handler.task, &handler.around.iter().collect::<Vec<_>>());
+            let key = (1..).map(|number| numbered(&name, number)).find(|key| !self.handler_keys.contains(key));
+            self.handler_keys.extend(key);
+        }
+    }
+
+    /// Returns the handler that another run knows by this name.
+    pub(super) fn handler_with(&self, key: &str) -> Option<usize> {
+        self.handler_keys.iter().position(|known| known == key)
+    }
+
+    /// Notifies these handlers, since the host's current task has changed something.
+    pub(super) fn notify(&mut self, host: &str, names: &[String]) -> Result<(), Break> {
+        let Some(notifier) = self.debts.get(host).and_then(|debt| debt.notifier.clone()) else { return Ok(()) };
+        self.debt(host).remove(|entry| entry.due.is_like(&notifier.due));
+        self.notify_as(host, names, &notifier.due, if notifier.is_inherited { Origin::Both } else { Origin::Own })
+    }
+
+    /// Notifies the handlers with these names or topics, each due like `due`.
+    pub(super) fn notify_as(
+        &mut self,
+        host: &str,
+        names: &[String],
+        due: &DueHandler,
+        origin: Origin,
+    ) -> Result<(), Break> {
         for name in names {
             let found = self.handlers_called(name);
             if found.is_empty() {
@@ -34,70 +59,20 @@ impl<'b> Batch<'b> {
                 let near = near.map(|near| format!("; did you mean `{near}`?")).unwrap_or_default();
                 return Err(input(format!("the play has no handler `{name}`{near}")).on(host).into());
             }
-            self.owed.extend(found.iter().map(|handler| (*handler, host.to_owned())));
-            self.notified.entry(host.to_owned()).or_default().extend(found);
+            found.into_iter().for_each(|handler| self.notify_one(host, handler, due, origin));
         }
         Ok(())
     }
 
-    /// Notifies the handlers of a task that finds nothing to change, if it changed the host in the resumed run and they may not have run since.
-    pub(super) fn notify_for_before(
-        &mut self,
-        host: &str,
-        task: &str,
-        place: &str,
-        names: &[String],
-    ) -> Result<(), Break> {
-        let before = self.engine.run.options.changed_before.iter().enumerate();
-        let mut mine = before.filter(|(_, change)| change.host == host && change.is(task, place));
-        let Some((index, change)) = mine.next() else { return Ok(()) };
-        if names.is_empty() || !self.engine.progress(|progress| progress.changes_notified.insert(index)) {
-            return Ok(());
-        }
-        self.notify(host, names)?;
-        let handled: Vec<usize> = names
-            .iter()
-            .flat_map(|name| self.handlers_called(name))
-            .filter(|handler| self.handler_names.get(*handler).is_some_and(|name| has_succeeded(change, name)))
-            .collect();
-        self.owed.retain(|(handler, owed)| owed != host || !handled.contains(handler));
-        if let Some(notified) = self.notified.get_mut(host) {
-            notified.retain(|handler| !handled.contains(handler));
-        }
-        Ok(())
-    }
-
-    /// Notifies the handlers that the resumed run has left out on these hosts, in the first play that has them.
-    pub(super) fn notify_again(&mut self) {
-        for (name, hosts) in &self.engine.run.options.left_handlers {
-            let found = self.handlers_called(name);
-            for host in hosts.iter().filter(|host| !found.is_empty() && self.slots.contains(host)) {
-                if self.engine.progress(|progress| progress.notified_again.insert((name.clone(), host.clone()))) {
-                    self.owed.extend(found.iter().map(|handler| (*handler, host.clone())));
-                    self.notified.entry(host.clone()).or_default().extend(&found);
-                }
-            }
-        }
-    }
-
-    /// Records on which hosts a handler has succeeded.
-    pub(super) fn note_handler_ran(
-        &mut self,
-        handler: usize,
-        results: &[(String, TaskResult)],
-        for_all: Option<&[String]>,
-    ) {
-        let ran = results.iter().filter(|(_, end)| !end.is_left_to_do()).map(|(host, _)| host);
-        let ran: Vec<String> = match for_all {
-            Some(hosts) if ran.clone().next().is_some() => hosts.to_vec(),
-            _ => ran.cloned().collect(),
-        };
-        self.owed.retain(|(owed, host)| *owed != handler || !ran.contains(host));
+    pub(super) fn notify_one(&mut self, host: &str, handler: usize, due: &DueHandler, origin: Origin) {
+        let due = DueHandler { name: self.handler_keys.get(handler).cloned(), ..due.clone() };
+        self.debt(host).add(due, Stage::Notified, origin);
+        self.notified.entry(host.to_owned()).or_default().insert(handler);
     }
 
     /// Returns the handler with that name, and all handlers that listen to it. If several have the name, those of the play come before those of its
     /// roles, and a later role's before an earlier one's. The name may begin with that of the role.
-    fn handlers_called(&self, name: &str) -> Vec<usize> {
+    pub(super) fn handlers_called(&self, name: &str) -> Vec<usize> {
         let all = self.handlers.iter().zip(&self.handler_names).enumerate();
         let named = all
             .filter(|(_, (handler, known))| is_called(handler, known, name))
@@ -108,29 +83,11 @@ impl<'b> Batch<'b> {
         named.into_iter().chain(listening.map(|(index, _)| index)).collect()
     }
 
-    /// Reports handlers that were notified but did not run, because their hosts failed or the run ends here.
-    pub(super) fn report_left_out(&self, run_ends: bool) -> Result<(), Break> {
-        let mut left: BTreeMap<usize, Vec<String>> = BTreeMap::new();
-        for (handler, host) in self.owed.iter().filter(|(_, host)| run_ends || self.engine.hosts.of(host).is_lost()) {
-            left.entry(*handler).or_default().push(host.clone());
-        }
-        for (handler, hosts) in left.into_iter().filter(|_| self.engine.permit.is_some()) {
-            let handler = self.handler_names.get(handler).cloned().unwrap_or_default();
-            self.engine.emit(Kind::HandlersLeft { handler, hosts })?;
-        }
-        Ok(())
-    }
-
     /// Whether failed hosts still run their handlers.
     pub(super) fn forces_handlers(&self) -> bool {
         let value = self.play.force_handlers.as_ref().and_then(|node| self.hosts().keyword(node).ok());
         value.as_ref().and_then(boolean).unwrap_or(false) || self.engine.run.options.force_handlers
     }
-}
-
-/// Whether a handler has succeeded since a change of the resumed run, which shows it with its role's name.
-fn has_succeeded(change: &Changed, name: &str) -> bool {
-    change.handled.iter().any(|done| done.rsplit(" : ").next() == Some(name))
 }
 
 /// Whether `name` means the handler whose own name is `known`.

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use crate::engine::live::library::Inclusion;
 use crate::engine::play::course::{Course, Group};
 use crate::engine::play::ends::Ends;
+use crate::engine::play::naming::task_key;
 use crate::engine::run::nodes;
+use crate::events::{DueHandler, fingerprint};
 use crate::playbook::{self, Block, Directives, Handler, Item};
 
 use super::Batch;
@@ -37,11 +39,12 @@ impl<'b> Batch<'b> {
             let chain: Vec<&'b Directives> = outer.iter().copied().chain([params]).chain(apply).collect();
             let first = self.handlers.len();
             self.handlers.extend(&file.handlers);
+            self.key_handlers();
             self.roles.extend(file.exported.iter().cloned());
             let needs: Vec<_> = file.needs.iter().map(|need| (need, self.claim_dependency(need, &hosts))).collect();
-            if group.handler.is_some() {
-                needs.iter().for_each(|(need, hosts)| self.include_in_handlers(&need.block, &chain, hosts));
-                self.include_in_handlers(&file.block.block, &chain, &hosts);
+            if let Some(handler) = group.handler {
+                needs.iter().for_each(|(need, hosts)| self.include_in_handlers(handler, &need.block, &chain, hosts));
+                self.include_in_handlers(handler, &file.block.block, &chain, &hosts);
             } else {
                 course.steps.include(group.at, &file.block, &chain, hosts);
                 for (need, hosts) in needs.into_iter().rev().filter(|(_, hosts)| !hosts.is_empty()) {
@@ -79,14 +82,30 @@ impl<'b> Batch<'b> {
     }
 
     /// Makes the tasks that a handler includes handlers, which these hosts run after those that they have notified.
-    fn include_in_handlers(&mut self, items: &'b [Item], chain: &[&'b Directives], hosts: &BTreeSet<String>) {
-        for (task, within) in playbook::flat(items) {
+    fn include_in_handlers(
+        &mut self,
+        by: usize,
+        items: &'b [Item],
+        chain: &[&'b Directives],
+        hosts: &BTreeSet<String>,
+    ) {
+        let outer = self.handler_keys.get(by).cloned().unwrap_or_default();
+        // A loop may include one file several times.
+        let params = chain.iter().flat_map(|directives| &directives.params);
+        let params: String = params.map(|entry| entry.value.to_json().to_string()).collect();
+        for (number, (task, within)) in playbook::flat(items).into_iter().enumerate() {
+            let file = task.place.source.name.file_name().unwrap_or_default();
+            let sum = fingerprint(&format!("{} {params}", file.display()));
+            let key = DueHandler::included_name(&outer, number, &format!("{} {sum}", task_key(&task, chain)));
             let around = chain.iter().skip(1).map(|directives| (*directives).clone()).chain(within).collect();
             let handler = Handler { listen: Vec::new(), task, around, list: 0 };
             self.handlers.push(self.engine.library.handlers.push_get(Box::new(handler)));
             for host in hosts {
-                self.notified.entry(host.clone()).or_default().insert(self.handlers.len() - 1);
+                if self.debt(host).add_included(&outer, &key) {
+                    self.notified.entry(host.clone()).or_default().insert(self.handlers.len() - 1);
+                }
             }
+            self.handler_keys.push(key);
         }
     }
 }

@@ -14,13 +14,21 @@ use super::Batch;
 impl<'b> Batch<'b> {
     /// Performs the task's action. As in Ansible, `when` is evaluated for the first host if the action applies to all hosts,
     /// and for each host if it applies to one.
-    pub(crate) async fn meta(&self, group: Group<'b>) -> Result<Started<'b>, Break> {
+    pub(crate) async fn meta(&mut self, group: Group<'b>) -> Result<Started<'b>, Break> {
         let Group { task, chain, hosts, .. } = &group;
         if action(task) == "flush_handlers" {
             return Ok(Started::Flush(group));
         }
         let wanted = self.wanted(chain, hosts)?;
         let first = hosts.first().is_some_and(|host| wanted.contains(host));
+        let leaving = match action(task) {
+            "end_host" => &wanted[..],
+            "end_batch" | "end_play" if first => hosts,
+            _ => &[],
+        };
+        if group.handler.is_none() && self.notify_before_leaving(leaving) {
+            return Ok(Started::FlushFirst(leaving.to_vec()));
+        }
         match action(task) {
             "end_role" => return Ok(Started::EndRole(group, wanted)),
             "end_host" => {

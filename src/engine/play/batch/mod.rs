@@ -1,7 +1,9 @@
 //! The hosts that go through a play together, task by task.
 
+pub(crate) mod due;
 pub(crate) mod handlers;
 pub(crate) mod included;
+pub(crate) mod inherited;
 pub(crate) mod meta;
 pub(crate) mod next;
 pub(crate) mod results;
@@ -23,8 +25,10 @@ use crate::events::{Fault, Kind};
 use crate::playbook::{Handler, Play, Role};
 
 use super::at_work::{Started, Work};
-use super::course::Course;
+use super::course::{Course, Group};
+use super::debt::Debt;
 use super::ends::Ends;
+use super::naming::play_key;
 use super::steps::Steps;
 
 /// One batch of hosts on its way through a play.
@@ -32,18 +36,22 @@ pub(crate) struct Batch<'b> {
     pub(crate) engine: &'b Engine<'b>,
     pub(crate) play: &'b Play,
     pub(crate) planned: &'b Planned,
+    /// The name by which another run finds the play.
+    pub(crate) key: String,
     /// The turn of the batch's host, in a rolling play.
     pub(crate) turn: Option<&'b Turn<'b>>,
     /// All hosts of the batch, including those that failed in earlier plays: they keep their place, as in Ansible.
     pub(crate) slots: Vec<String>,
     /// The handlers that each host has notified and not started yet, by their position in the play.
     pub(crate) notified: BTreeMap<String, BTreeSet<usize>>,
-    /// The handlers that each host has notified and that have not succeeded there yet.
-    pub(crate) owed: BTreeSet<(usize, String)>,
+    /// The handlers that were notified on each host, in this run or an earlier one, and have not succeeded there yet.
+    pub(crate) debts: BTreeMap<String, Debt>,
     /// The handlers of the play, and those of roles that were included since.
     pub(crate) handlers: Vec<&'b Handler>,
     /// The rendered names of the handlers.
     pub(crate) handler_names: Vec<String>,
+    /// The names by which another run finds the handlers.
+    pub(crate) handler_keys: Vec<String>,
     /// Whether each host goes through the play at its own pace.
     pub(crate) is_free: bool,
     /// Included roles whose variables all tasks see.
@@ -90,7 +98,9 @@ impl<'b> Batch<'b> {
             turn,
             slots,
             notified: BTreeMap::new(),
-            owed: BTreeSet::new(),
+            key: play_key(engine.run, play),
+            debts: BTreeMap::new(),
+            handler_keys: Vec::new(),
             handlers: play.handlers.iter().collect(),
             handler_names: Vec::new(),
             is_free: false,
@@ -99,6 +109,7 @@ impl<'b> Batch<'b> {
             failures: HashMap::new(),
         };
         batch.name_handlers(0);
+        batch.key_handlers();
         batch.is_free = batch.strategy().is_some_and(|strategy| strategy != "linear");
         batch
     }
@@ -144,12 +155,13 @@ impl<'b> Batch<'b> {
             // Other hosts may still be waiting for their turn or running a task. Their results count, whatever ended the play.
             Err(stop) => self.wind_up(work, stop).await,
         };
-        let reported = self.report_left_out(matches!(end, Err(Break::Run(_))));
-        end.and(reported)
+        let reported = self.close_debts(&end);
+        end.and(reported.map_err(Break::Run))
     }
 
     /// Starts the next task, waits for it and takes in its results, until no host has a task left.
     async fn go_on(&mut self, course: &mut Course<'b>, work: &mut Work<'b>) -> Result<(), Break> {
+        Box::pin(self.take_over()).await?;
         let mut reported = BTreeSet::new();
         loop {
             let alone = self.engine.members.alone();
@@ -161,9 +173,11 @@ impl<'b> Batch<'b> {
                 }
             }
             if let Some(group) = self.next(course, &work.busy(), &alone)? {
-                match self.begin(group, work).await? {
+                let section = course.steps.section_of(group.at);
+                match self.begin(group, section, work).await? {
                     Started::AtWork => {}
-                    Started::Passed(group) => self.move_on(course, &group, &Ends::default()),
+                    Started::Passed(group) => self.pass(course, &group)?,
+                    Started::FlushFirst(hosts) => course.flush_and_stay(&hosts),
                     Started::Flush(group) => course.flush(&group.hosts),
                     Started::EndRole(group, hosts) => course.end_role(&group, &hosts),
                 }
@@ -184,9 +198,18 @@ impl<'b> Batch<'b> {
                 course.mark_run_for_all(&group);
             }
             self.include(course, &group, &ends);
+            self.record_after(&group.hosts)?;
             self.move_on(course, &group, &ends);
             self.engine.members.goes_on()?;
         }
+    }
+
+    /// Moves the hosts past a task that no module runs.
+    fn pass(&mut self, course: &mut Course<'b>, group: &Group<'b>) -> Result<(), Halt> {
+        self.notify_after_task(group, group.hosts.iter());
+        group.handler.into_iter().for_each(|handler| self.note_handler_passed(handler, &group.hosts));
+        self.move_on(course, group, &Ends::default());
+        self.record_after(&group.hosts)
     }
 
     /// Waits for members that are down and may still come back, while the tasks of the other hosts go on.

@@ -21,7 +21,11 @@ impl<'b> Batch<'b> {
         busy: &BTreeSet<String>,
         alone: &BTreeSet<String>,
     ) -> Result<Option<Group<'b>>, Break> {
-        while let Some((at, here)) = self.furthest_behind(course, busy, alone) {
+        while let Some((at, mut here)) = self.furthest_behind(course, busy, alone) {
+            // Hosts that run their handlers before this step do so without the others.
+            if here.iter().any(|host| course.place(host).stays) {
+                here.retain(|host| course.place(host).stays);
+            }
             let group = if here.iter().any(|host| course.place(host).handlers.is_some()) {
                 self.next_handler(course, at, &here)
             } else {
@@ -77,7 +81,10 @@ impl<'b> Batch<'b> {
                 let rescuable = course.steps.may_be_rescued(course.steps.list_at(at));
                 return Ok(Some(Group { at, handler: None, task, chain: chain.clone(), hosts: here, rescuable }));
             }
-            Step::Handlers => course.flush(&here),
+            Step::Handlers => {
+                self.notify_after_section(course.steps.section_of(at), &here);
+                course.flush(&here);
+            }
             Step::Section => self.begin_section(course, at, &here),
             Step::BlockEnds(block) => {
                 let always = course.steps.always(*block);
@@ -134,6 +141,7 @@ impl<'b> Batch<'b> {
             }
         }
         if course.ran_once.contains(&(at, Some(index))) {
+            self.note_handler_passed(index, &hosts);
             hosts.iter().for_each(|host| course.pass(host, Some(index)));
             return None;
         }

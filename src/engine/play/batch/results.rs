@@ -60,22 +60,24 @@ impl<'b> Batch<'b> {
 
     /// Updates the hosts' part in the play from their results.
     fn results(&mut self, group: &Group<'b>, about: &About, results: &[(String, TaskResult)]) -> Result<Ends, Break> {
-        if let Some(handler) = group.handler {
-            self.note_handler_ran(handler, results, about.once.then_some(&group.hosts));
-        }
+        self.note_handler_ran(group, results, about.once);
         if matches!(group.task.module.as_str(), "add_host" | "group_by") {
             worlds::grow(self.engine, results, &group.task.place)?;
         }
         let mut ends = Ends::default();
+        let mut lost = Ok(());
         for (host, end) in results {
             match end.status {
                 Status::Ok => self.take_success(group, about, host, end)?,
                 Status::Failed => self.take_failure(group, about, host, end),
-                Status::Unreachable => self.take_lost_connection(host, end)?,
+                Status::Unreachable => lost = lost.and(self.take_lost_connection(host, end)),
                 Status::Skipped | Status::Ignored => {}
             }
+            self.end_notice(host, end);
             ends.add(host, end);
         }
+        lost?;
+        self.notify_after_task(group, results.iter().filter(|(_, end)| !end.is_left_to_do()).map(|(host, _)| host));
         if about.once && !ends.own.is_empty() {
             self.share_failure(group, &mut ends);
         }
@@ -88,7 +90,7 @@ impl<'b> Batch<'b> {
         if end.changed() {
             self.notify(host, &end.notify)?;
         } else if group.handler.is_none() {
-            self.notify_for_before(host, &about.name, &group.task.place.to_string(), &end.notify)?;
+            self.notify_for_before(host, group, &about.name, &end.notify)?;
         }
         Ok(())
     }
@@ -179,7 +181,7 @@ fn unreachable_in_roll(host: &str, end: &TaskResult, fault: Fault) -> Halt {
     Halt::new(
         fault,
         format!("{host} became unreachable during the rolling play: {}", end.message()),
-        "check the host and its member, then run again; every host is re-checked",
+        "check the host and its member, then run again",
     )
 }
 

@@ -1,5 +1,7 @@
 //! Starts one task on all hosts of a batch that have reached it.
 
+use std::collections::HashMap;
+
 use futures_util::StreamExt as _;
 use serde_json::{Map, Value};
 
@@ -8,6 +10,7 @@ use crate::engine::cluster::broken_first::{may_restart, put_broken_first};
 use crate::engine::cluster::fleet::PlayHosts;
 use crate::engine::play::at_work::{About, EndSender, Started, Work};
 use crate::engine::play::course::Group;
+use crate::engine::play::earlier::Inheritance;
 use crate::engine::play::naming::{own_name, task_name};
 use crate::engine::play::steps::Step;
 use crate::engine::play::task::PreparedTask;
@@ -26,20 +29,21 @@ use super::Batch;
 
 impl<'b> Batch<'b> {
     /// Starts the task, unless the command line leaves it out or the engine performs it itself.
-    pub(crate) async fn begin(&mut self, group: Group<'b>, work: &mut Work<'b>) -> Result<Started<'b>, Break> {
+    pub(crate) async fn begin(
+        &mut self,
+        group: Group<'b>,
+        section: usize,
+        work: &mut Work<'b>,
+    ) -> Result<Started<'b>, Break> {
         group.hosts.iter().try_for_each(|host| self.engine.goes_on_with(host))?;
-        if group.handler.is_none() {
-            // With the first task, so that these handlers run behind the tasks, as they would have.
-            self.notify_again();
-            if !self.select(&group) {
-                return Ok(Started::Passed(group));
-            }
+        if group.handler.is_none() && !self.select(&group) {
+            return Ok(Started::Passed(group));
         }
         let Some(row) = modules::find(&group.task.module) else {
             return Err(Halt::bug(format!("module `{}` does not exist", group.task.module)).into());
         };
         match row.module {
-            Some(_) => self.start_module(group, row, work).await,
+            Some(_) => self.start_module(group, row, section, work).await,
             None => self.meta(group).await,
         }
     }
@@ -62,6 +66,7 @@ impl<'b> Batch<'b> {
         &mut self,
         group: Group<'b>,
         row: &'static Row,
+        section: usize,
         work: &mut Work<'b>,
     ) -> Result<Started<'b>, Break> {
         let mut targets = match group.handler {
@@ -72,12 +77,11 @@ impl<'b> Batch<'b> {
         // A lookup in a variable may read what the last task has written.
         self.engine.store.next_version();
         let hosts = self.hosts();
-        let about =
-            self.about(&PreparedTask::new(&hosts, &group.chain, group.task, row), first, group.handler.is_some());
+        let mut prepared = PreparedTask::new(&hosts, &group.chain, group.task, row);
+        let about = self.about(&prepared, first, group.handler.is_some());
         if !self.confirm_step(&about.name).await? {
             return Ok(Started::Passed(group));
         }
-        self.engine.emit(about.started.clone())?;
         let mut sharers = None;
         if about.once {
             targets.truncate(1);
@@ -85,6 +89,10 @@ impl<'b> Batch<'b> {
             let is_alone = !self.engine.members.alone().is_empty();
             sharers = Some(if is_alone { hosts.lists.batch.to_vec() } else { group.hosts.clone() });
         }
+        prepared.sharers = sharers.as_deref();
+        self.track(&group, &prepared, &targets, section)?;
+        drop(prepared);
+        self.engine.emit(about.started.clone())?;
         if targets.len() > about.width && work.is_empty() && may_restart(group.task, &group.chain) {
             put_broken_first(&hosts, &mut targets, about.width).await;
         }
@@ -96,6 +104,11 @@ impl<'b> Batch<'b> {
             name: about.name.clone(),
             width: about.width,
             sharers,
+            handler: group.handler.and_then(|handler| self.handler_keys.get(handler).cloned()),
+            inherited: targets
+                .iter()
+                .filter_map(|host| Some((host.clone(), self.inheritance(host, group.handler?)?)))
+                .collect(),
             targets: targets.iter().map(|host| (host.clone(), self.failure_vars(host))).collect(),
         };
         work.begin(group, about, &targets, |ends| Box::pin(launch.run(ends)));
@@ -187,6 +200,8 @@ struct Launch<'b> {
     name: String,
     width: usize,
     sharers: Option<Vec<String>>,
+    handler: Option<String>,
+    inherited: HashMap<String, Inheritance>,
     /// The hosts that run the task, each with the variables of its last failure.
     targets: Vec<(String, Map<String, Value>)>,
 }
@@ -196,6 +211,8 @@ impl Launch<'_> {
     async fn run(self, ends: EndSender) {
         let mut prepared = PreparedTask::new(&self.hosts, &self.chain, self.task, self.row);
         prepared.name = self.name;
+        prepared.handler = self.handler;
+        prepared.inherited = self.inherited;
         prepared.sharers = self.sharers.as_deref();
         let mut each: Vec<BoxFuture<'_, ()>> = Vec::new();
         for (host, local) in &self.targets {

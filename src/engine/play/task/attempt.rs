@@ -188,7 +188,7 @@ impl PreparedTask<'_> {
     }
 
     /// Returns the rendered names of the handlers that the task and its blocks notify.
-    fn notifies(&self, scope: &HostScope<'_>) -> Result<Vec<String>, Failure> {
+    pub(crate) fn notifies(&self, scope: &HostScope<'_>) -> Result<Vec<String>, Failure> {
         let mut names = Vec::new();
         for node in self.chain.iter().flat_map(|directives| &directives.notify) {
             match scope.render(node)? {

@@ -69,11 +69,22 @@ impl PreparedTask<'_> {
             let may_have_changed = self.row.check != CheckMode::Runs && attempts.has_acted.load(Ordering::Relaxed);
             match Box::pin(self.call_once(scope, host, args.clone(), &attempts)).await {
                 Ok(outcome) => return Ok(Outcome { changed: outcome.changed || may_have_changed, ..outcome }),
-                Err(failure) => self.recover(host, failure, &mut attempts).await?,
+                Err(failure) => {
+                    let recovered = self.recover(host, failure, &mut attempts).await;
+                    recovered.inspect_err(|failure| self.note_cut_off(scope.host, failure, &attempts))?;
+                }
             }
             // The earlier attempt may have changed something, so "before any change" is no longer reported.
             self.engine.progress(|progress| progress.changed |= !self.engine.run.options.check);
             attempts.number += 1;
+        }
+    }
+
+    /// Notes a call that has done something to its host, and whose end was not seen.
+    fn note_cut_off(&self, host: &str, failure: &Failure, attempts: &Attempts) {
+        let is_open = matches!(failure.fault, Fault::Unreachable | Fault::OutcomeUnknown | Fault::Stopped);
+        if is_open && attempts.has_acted.load(Ordering::Relaxed) {
+            self.engine.progress(|progress| progress.cut_off.insert(host.to_owned()));
         }
     }
 
@@ -116,6 +127,9 @@ impl PreparedTask<'_> {
             stopping: &|| self.engine.interrupt.request() != StopRequest::None,
             say: &|kind| self.say(kind, only_checks),
         };
+        if let Some(outcome) = Box::pin(self.restarted_before(scope, &call, &fleet)).await? {
+            return Ok(outcome);
+        }
         let work = Box::pin(self.run_module(call, &fleet, only_checks));
         self.run_within_limit(scope, &fleet, work).await
     }
@@ -310,7 +324,8 @@ impl PreparedTask<'_> {
             Some(act) => {
                 let msg = format!(
                     "{msg}: on {host} it had started to {act}; that still runs there, and its outcome is unknown\n\
-                     no later host is touched; `quorate resume` checks it and continues"
+                     no later host is touched; `quorate resume {}` checks it and continues",
+                    self.engine.run_id()
                 );
                 Failure::new(Fault::OutcomeUnknown, msg)
             }

@@ -7,7 +7,9 @@ pub(crate) mod including;
 pub(crate) mod loops;
 pub(crate) mod permission;
 pub(crate) mod read_vars;
+pub(crate) mod restarts;
 
+use std::collections::HashMap;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -28,6 +30,7 @@ use crate::modules::{Failure, Row};
 use crate::playbook::{Directives, Play, Task};
 
 use super::at_work::HostEnd;
+use super::earlier::Inheritance;
 use super::outcome::TaskResult;
 
 /// A task, with everything that is the same on all hosts.
@@ -46,6 +49,10 @@ pub(crate) struct PreparedTask<'t> {
     pub(crate) name: String,
     /// The hosts that share the registered result, with `run_once`. Otherwise only the host itself gets it.
     pub(crate) sharers: Option<&'t [String]>,
+    /// The name by which another run finds the task, if it is a handler.
+    pub(crate) handler: Option<String>,
+    /// What the handler gets from the earlier runs that notified it, by host.
+    pub(crate) inherited: HashMap<String, Inheritance>,
     /// Whether an unreachable host cannot be ignored, as in a rolling play.
     pub(crate) strict: bool,
     pub(crate) fleet: PlayFleet<'t>,
@@ -73,6 +80,8 @@ impl<'t> PreparedTask<'t> {
             written: written(&defaults::applied(task, row, chain), row),
             name: String::new(),
             sharers: None,
+            handler: None,
+            inherited: HashMap::new(),
             strict: hosts.play.rolling.is_some(),
             fleet,
             jobs: Mutex::default(),
@@ -99,14 +108,10 @@ impl<'t> PreparedTask<'t> {
 
     /// Runs the whole task on one host, including its loop. Registers the result, and emits the event for its end.
     async fn run_on(&self, host: &'t str, local: Map<String, Value>) -> Result<TaskResult, Halt> {
-        let scope = self.scope(host, local);
-        // If `no_log` cannot be rendered, the result is hidden: it may be secret.
-        let secret = self.flag(&scope, "no_log", |d| d.no_log.as_ref()).unwrap_or(true);
-        let mut end = match &self.task.r#loop {
-            Some(items) => self.each(&scope, items, secret).await?,
-            None => self.one(&scope).await,
+        let (scope, mut end) = match self.inherited.get(host) {
+            Some(inheritance) => Box::pin(self.run_inherited(host, local, inheritance)).await?,
+            None => self.run_with(self.scope(host, local)).await?,
         };
-        end.hidden = secret;
         let ignored = self.ignores(&scope, &end);
         if let Some(name) = &self.task.register {
             self.share(host, |host| self.engine.store.set(host, name, Value::Object(end.result.clone())));
@@ -122,6 +127,42 @@ impl<'t> PreparedTask<'t> {
         match reported {
             Ok(()) => Ok(end),
             Err(halt) => Err(end.unwritten(host, halt)),
+        }
+    }
+
+    /// Runs the task with these variables, and returns them with the result.
+    async fn run_with(&self, scope: HostScope<'t>) -> Result<(HostScope<'t>, TaskResult), Halt> {
+        // If `no_log` cannot be rendered, the result is hidden: it may be secret.
+        let secret = self.flag(&scope, "no_log", |d| d.no_log.as_ref()).unwrap_or(true);
+        let end = match &self.task.r#loop {
+            Some(items) => self.each(&scope, items, secret).await?,
+            None => self.one(&scope).await,
+        };
+        Ok((scope, TaskResult { hidden: secret, ..end }))
+    }
+
+    /// Runs a handler that an earlier run has notified, with the first view of the variables that lets its conditions hold.
+    async fn run_inherited(
+        &self,
+        host: &'t str,
+        local: Map<String, Value>,
+        inheritance: &Inheritance,
+    ) -> Result<(HostScope<'t>, TaskResult), Halt> {
+        let mut views = inheritance.views.iter().cloned();
+        loop {
+            let local = views.next().into_iter().flatten().chain(local.clone()).collect();
+            let (scope, end) = self.run_with(self.scope(host, local)).await?;
+            if end.is_ruled_out() && views.len() > 0 {
+                continue;
+            }
+            if end.is_ruled_out() && inheritance.is_partial {
+                self.engine.warn_once(format!(
+                    "the handler `{}` was skipped on {host}, but may be needed: its conditions cannot see the values that the journal of run {} \
+                     hides (`no_log`, vault)",
+                    self.name, inheritance.run
+                ));
+            }
+            return Ok((scope, end));
         }
     }
 

@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use zeroize::Zeroize as _;
 
 /// What takes the place of a secret.
-const MASK: &str = "$REDACTED$";
+#[doc(hidden)]
+pub const MASK: &str = "$REDACTED$";
 /// The minimum length of a secret in characters: shorter ones would hide parts of everything.
 const SHORTEST: usize = 4;
 /// The length in characters from which on a secret is hidden inside words, too.

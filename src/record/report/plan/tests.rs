@@ -120,7 +120,7 @@ fn a_plan_groups_hosts_and_shows_tasks_without_acts_by_name() {
         lines,
         "PLAN of p.yml: n1, n2\n    n1, n2: stage it\n    n2: rewrite /etc/x: `--a` -> `--b`\n    n1: Copy\n\n"
     );
-    assert!(rest.contains("no earlier run shows how long it takes"), "{rest}");
+    assert!(rest.contains("expected time: unknown, since these steps have not run here before"), "{rest}");
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn tells_how_long_it_took_last_time() {
     };
     let text = planned(history, kinds());
     assert!(text.contains("n2: Swap (last time 2.0 s)\n    n2: Other\n"), "{text}");
-    assert!(text.contains("2.0 s plus steps without an earlier run"), "{text}");
+    assert!(text.contains("more than 2.0 s, since some steps have not run here before"), "{text}");
 }
 
 #[test]
@@ -189,8 +189,8 @@ fn a_plan_counts_each_task_that_would_run_once() {
     };
     let turns = ["n1", "n2"].into_iter().flat_map(|host| [task("Clean")].into_iter().chain(runs(host)));
     let text = planned(History::default(), [started(true)].into_iter().chain(turns).chain([end(0)]).collect());
-    assert!(text.contains("    n2: run `Clean` (p.yml:4:5); its changes are not known beforehand\n"), "{text}");
-    assert!(text.contains("nothing was changed; 1 task would run whose changes are not known"), "{text}");
+    assert!(text.contains("    n2: run `Clean` (p.yml:4:5); quorate cannot predict what it changes\n"), "{text}");
+    assert!(text.contains("quorate cannot predict what 1 task would change\nnothing was changed; "), "{text}");
 }
 
 #[test]
@@ -224,8 +224,7 @@ fn a_plan_shows_a_refusal_completely_and_no_duration() {
             end(3),
         ],
     );
-    for words in ["n1: REFUSED", "no leader", "it has no room", "next: make room", "a run would not do this", "exit 3"]
-    {
+    for words in ["n1: REFUSED", "no leader", "it has no room", "next: make room", "a run would be refused", "exit 3"] {
         assert!(text.contains(words), "no `{words}` in\n{text}");
     }
 }

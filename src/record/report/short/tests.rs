@@ -56,7 +56,10 @@ fn a_halted_run_says_what_to_do() {
     );
     assert_eq!(
         lines[3..],
-        ["served: the cluster lost its quorum, or it is not known to have one", "next: start etcd on n1"]
+        [
+            "served: the cluster lost its quorum, or it is not known to have one",
+            "next: start etcd on n1; to continue: `quorate resume 01ARZ3NDEKTSV4RRFFQ69G5FAV`"
+        ]
     );
 }
 
@@ -75,7 +78,8 @@ fn hosts_without_a_cluster_are_counted_by_their_tasks() {
         place: place.into(),
     };
     let lines = of(vec![started(&["n1", "n2"]), ended("n1", "a"), ended("n2", "a"), ended("n2", "b"), over(0)]);
-    let wanted = ["changed: something in 2 tasks on 2 hosts", "down: no member was stopped", "served: not affected"];
+    let wanted =
+        ["changed: 2 tasks changed something, on 2 hosts", "down: no member was stopped", "served: not affected"];
     assert_eq!(lines[1..4], wanted);
 }
 

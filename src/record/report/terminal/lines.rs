@@ -5,10 +5,10 @@ use std::collections::HashSet;
 use serde_json::{Map, Value};
 
 use super::{Look, summary};
-use crate::events::{Diff, Event, Fault, Kind, State, Status};
-use crate::report::diff;
+use crate::events::{Diff, Event, Fault, Kind, State, Status, cause_in};
 use crate::report::style::Tone;
 use crate::report::value::{self, line};
+use crate::report::{advice, diff};
 
 /// Turns events into text, and remembers what the previous lines showed.
 pub(super) struct Lines {
@@ -109,7 +109,7 @@ impl Lines {
             }
             Kind::WindowEnds { at, left } => {
                 let text = format!(
-                    "window: no host is started that would not finish before {} ({} from now)",
+                    "window: a host is started only if it can finish before {} ({} from now)",
                     line(at),
                     summary::duration(*left)
                 );
@@ -179,8 +179,11 @@ impl Lines {
             Kind::Warning { text } => self.say(Tone::Warning, &format!("[WARNING]: {}", line(text))),
             Kind::StopUnasked { host, what } => self.say(Tone::Warning, &value::of_unasked(host, what)),
             Kind::HandlersLeft { handler, hosts } => {
-                let text = value::of_left_handler(handler, hosts, self.state.run.as_deref());
+                let text = value::of_left_handler(handler, hosts, &advice::again(&self.state));
                 self.say(Tone::Warning, &text)
+            }
+            Kind::HandlerInherited { handler, hosts, run, runs } => {
+                self.say(Tone::Warning, &value::of_inherited_handler(handler, hosts, run, *runs))
             }
             Kind::WayChanged { host, through, why } => self.say(Tone::Warning, &value::of_way(host, through, why)),
             // The reason is shown at the end with the next step; if a host caused the halt, its own line has just shown it too.
@@ -191,6 +194,10 @@ impl Lines {
             }
             Kind::RunEnded { .. } => summary::of(&self.state, &self.look),
             Kind::Invoked { .. }
+            | Kind::TaskTracked(_)
+            | Kind::HandlersDue { .. }
+            | Kind::HandlersTakenOver(_)
+            | Kind::RestartAhead { .. }
             | Kind::TurnEnded { .. }
             | Kind::ActEnded { .. }
             | Kind::Progress { .. }
@@ -217,6 +224,7 @@ impl Lines {
 
     fn ended(&self, ended: &Ended<'_>) -> String {
         let text = match ended.status {
+            _ if ended.stopped || ended.result.contains_key("not_run") => self.not_done(ended),
             Status::Ok if self.hides_ok && !ended.changed => String::new(),
             Status::Skipped if self.hides_skipped => String::new(),
             Status::Ok => self.went_well(ended),
@@ -249,11 +257,20 @@ impl Lines {
         self.say(Tone::Skipped, &format!("skipping: [{}]{}{why}", ended.host, item(ended.item)))
     }
 
+    /// Describes a task that the end of the run has kept from starting or finishing on a host. That is not a failure of the host.
+    fn not_done(&self, ended: &Ended<'_>) -> String {
+        let why = ended.result.get("skip_reason").or_else(|| ended.result.get("msg")).and_then(Value::as_str);
+        let why = cause_in(why.unwrap_or_default(), &ended.host).without_host(&ended.host).to_string();
+        self.say(
+            Tone::Warning,
+            format!("not done: [{}]{} {}", ended.host, item(ended.item), value::lines(&why)).trim_end(),
+        )
+    }
+
     fn went_wrong(&self, ended: &Ended<'_>) -> String {
         let word = if ended.item.is_some() { "failed" } else { "fatal" };
         let what = match ended.status {
             Status::Unreachable => "UNREACHABLE!",
-            _ if ended.stopped => "STOPPED!",
             _ => "FAILED!",
         };
         let msg = ended.result.get("msg").and_then(Value::as_str).unwrap_or_default();

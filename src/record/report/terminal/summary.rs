@@ -7,6 +7,7 @@ use comfy_table::{Table, presets};
 use super::Look;
 use super::lines::banner;
 use crate::events::{Counters, Downgraded, Standing, State, Upgraded};
+use crate::report::advice;
 use crate::report::brief::failures;
 use crate::report::hosts::{named, together};
 use crate::report::style::{Style, Tone};
@@ -87,7 +88,7 @@ fn halted(state: &State, look: &Look) -> String {
     let Some(halt) = &state.halt else { return String::new() };
     let mut text = format!("HALTED: {}\n", lines(&halt.reason));
     if !halt.next.is_empty() {
-        text.push_str(&format!("  next: {}\n", line(&halt.next)));
+        text.push_str(&format!("  next: {}\n", advice::after_halt(state, halt)));
     }
     look.style.paint(Tone::Failed, &text) + "\n"
 }
@@ -118,10 +119,8 @@ pub(super) fn left_open(state: &State, look: &Look, goes_on: bool) -> String {
         format!("the run is still running; this is its state after {after}\n")
     } else {
         let why = "it was killed, its machine went down, or its journal could not be written";
-        format!(
-            "next: run it again; every host is re-checked before anything is done\n\
-             the run ended without a result, after {after} or later: {why}\n"
-        )
+        let next = advice::unfinished(state);
+        format!("next: {next}\nthe run ended without a result, after {after} or later: {why}\n")
     };
     out + &look.style.paint(if goes_on { Tone::Dim } else { Tone::Failed }, &end)
 }
@@ -200,11 +199,12 @@ fn last_lines(state: &State, look: &Look) -> String {
     let tone = if code == 0 { Tone::Ok } else { Tone::Failed };
     let mut out = String::new();
     out.push_str(&kept(state, look));
-    if code == 0
-        && let Some(next) = next(state)
-    {
-        out.push_str(&format!("next: {next}\n"));
-    }
+    let is_unfinished = code != 0 || !state.left_handlers.is_empty();
+    let next = match is_unfinished {
+        true => (state.halt.is_none() && advice::is_resumable(state)).then(|| advice::unfinished(state)),
+        false => next(state).map(str::to_owned),
+    };
+    out.extend(next.map(|next| format!("next: {next}\n")));
     let check = if state.check { "; this was a check run, nothing was changed" } else { "" };
     let meaning = match state.worst() {
         Some(fault) if fault.exit_code() == code => format!(": {}", fault.meaning()),
@@ -218,7 +218,7 @@ fn last_lines(state: &State, look: &Look) -> String {
 fn kept(state: &State, look: &Look) -> String {
     let mut out = String::new();
     if let (Some(run), Some(head)) = (&state.run, look.head.short()) {
-        out.push_str(&format!("run: {}, head of its journal {}\n", line(run), line(&head)));
+        out.push_str(&format!("run: {}, checksum of its journal: {}\n", line(run), line(&head)));
     }
     if let Some(journal) = &look.journal {
         out.push_str(&format!("journal: {}\n", line(journal)));

@@ -123,7 +123,7 @@ fn a_stopped_task_is_not_a_failure() {
         *fault = Some(Fault::Stopped);
     }
     let text = printed(vec![task("command"), stopped]);
-    assert!(text.ends_with("fatal: [n1]: STOPPED! => asked to stop: 2 of 5 items\n"), "{text}");
+    assert!(text.ends_with("not done: [n1] asked to stop: 2 of 5 items\n"), "{text}");
 }
 
 #[test]
@@ -251,7 +251,7 @@ fn the_end_says_what_the_roll_did_and_what_is_next() {
         "\nDATABASES\n  host  member  before     now       busy\n  n1    infra1  40.00 MiB  2.00 MiB  0.3 s\n",
         "\nBACKUPS\n  [n1] /b/n1.tar (3.00 MiB)\n    proven: restored, 3123 keys\n",
         "\nNOT RUN\n  n2: no task was run on it\n  n3: n2 is down\n",
-        "HALTED: n2 is silent for 30 s\n  next: quorate etcd status\n",
+        "HALTED: n2 is silent for 30 s\n  next: quorate etcd status; to continue: `quorate resume 01J`\n",
         "exit 11: one member down or unhealthy, the quorum holds, after 6.0 s\n",
     ] {
         assert!(end.contains(expected), "{expected:?} is not in {end}");
@@ -351,6 +351,9 @@ fn long_output_is_cut_in_the_middle_and_long_lines_at_the_end() {
     assert!(text.len() < 20_000, "{}", text.len());
 }
 
+/// How many kinds `carrying` has. The last one ends the run.
+const KINDS: usize = 24;
+
 /// Returns one of the kinds of events that contain text from hosts, with this text.
 fn carrying(text: &str, which: usize) -> Kind {
     let text = || text.to_owned();
@@ -382,6 +385,9 @@ fn carrying(text: &str, which: usize) -> Kind {
         13 => Kind::Retry { host: text(), task: text(), attempt: 1, left: 2 },
         14 => Kind::RoundStarted { number: 1, of: 2, item: result() },
         15 => Kind::RoundStarted { number: 1, of: 2, item: json!({"name": text()}) },
+        19 | 20 => Kind::HandlerInherited { handler: text(), hosts: vec![text()], run: text(), runs: which == 19 },
+        21 => Kind::HandlersLeft { handler: text(), hosts: vec![text()] },
+        22 => ended(&text(), Status::Skipped, false, json!({"skip_reason": text(), "not_run": true})),
         _ => Kind::RunEnded { code: 2, untouched: vec![(text(), text())] },
     }
 }
@@ -389,7 +395,7 @@ fn carrying(text: &str, which: usize) -> Kind {
 proptest! {
     #[test]
     fn output_of_a_host_never_controls_the_terminal(text in "[\\x00-\\x20\\x7f-\\u{9f}\\u{2000}-\\u{2070}\\u{feff}a]{0,20}") {
-        let kinds = (0..20).map(|which| carrying(&text, which)).collect();
+        let kinds = (0..KINDS).map(|which| carrying(&text, which)).collect();
         let out = printed_with(Look { verbosity: 2, ..look() }, kinds);
         let raw: Vec<char> = out.chars().filter(|c| *c != '\n' && super::super::escape::is_unsafe(*c)).collect();
         prop_assert!(raw.is_empty(), "{:?} in {:?}", raw, out);
@@ -397,7 +403,7 @@ proptest! {
 
     #[test]
     fn with_colours_only_our_own_sequences_get_through(text in "[\\x00-\\x20\\[0-9m;a]{0,20}") {
-        let kinds = (0..20).map(|which| carrying(&text, which)).collect();
+        let kinds = (0..KINDS).map(|which| carrying(&text, which)).collect();
         let look = Look { style: Style { colour: true }, verbosity: 2, ..look() };
         let mut out = printed_with(look, kinds);
         for own in ["\u{1b}[32m", "\u{1b}[33m", "\u{1b}[31m", "\u{1b}[36m", "\u{1b}[35m", "\u{1b}[2m", "\u{1b}[0m"] {

@@ -106,6 +106,22 @@ impl<'c> CallFleet<'c> {
         Ok(asker.found(self.on).await?.has_members())
     }
 
+    /// Returns the host that the module works on.
+    pub(crate) fn host(&self) -> &str {
+        self.on
+    }
+
+    /// Whether the members on the host serve and have caught up, or do so within this time.
+    pub(crate) async fn are_members_back(&self, time: Duration) -> bool {
+        let Some(asker) = self.asker() else { return false };
+        let Ok(found) = asker.found(self.on).await else { return false };
+        let on = OnHost { host: self.on.to_owned(), units: found.asked() };
+        tokio::select! {
+            is_back = asker.is_back_within(&on, time) => is_back,
+            () = self.prepared.engine.interrupt.stopping() => false,
+        }
+    }
+
     fn is_over(&self) -> bool {
         self.over.load(Ordering::Relaxed)
     }

@@ -57,7 +57,7 @@ fn an_interrupted_run_is_shown_with_the_state_of_each_host() {
     for expected in [
         "\n  n1    infra1  2.0.5   2.1.1  0.1 s  caught up\n",
         "\nHOSTS\n  n1: done\n  n2: in doubt: stop, swap\\x1b[2J, start was running; its outcome is unknown\n  n3: untouched\n",
-        "\njournal: /j\nnext: run it again; ",
+        "\njournal: /j\nnext: `quorate resume 01J` continues the run; ",
         "after 9.0 s or later: it was killed, its machine went down, or its journal could not be written\n",
     ] {
         assert!(end.contains(expected), "{expected:?} is not in {end}");
