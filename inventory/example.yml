@@ -1,11 +1,12 @@
-# An example in Ansible's form: three members behind a bastion. Copy it, put in your own names, and keep the group's name `etcd`.
+# An example inventory: three etcd members behind a bastion. Copy it and fill in your own hosts. Keep the group name
+# `etcd`, which the etcd playbooks use.
 etcd:
   vars:
     ansible_user: ops
     ansible_become: true
-    # The way in; `~/.ssh/config` with ProxyJump does as well.
+    # The jump host. A ProxyJump in `~/.ssh/config` works too.
     ansible_ssh_common_args: -J ops@bastion.example.net
-    # Other ways in, tried where the one above cannot be reached; each as `ssh -J` takes it.
+    # More jump hosts, for when the one above is unreachable. Write each one as for `ssh -J`.
     # quorate_fallback_jumps: [ops@bastion2.example.net]
   hosts:
     etcd1:
