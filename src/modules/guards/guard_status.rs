@@ -21,6 +21,7 @@ pub const ROW: Row = Row {
             "clusters",
             "each with `name`, `problem`, and `members`: `host`, `unit`, `healthy`, `leader`, `may_stop`, `why` not or why, `stop_on_hold`, and the seconds that its `gate_stays`",
         ),
+        ("unasked_hosts", "the hosts that could not be searched for members, each with `host`, `fault` and `why`"),
         ("doubts", "what the guards could not check"),
     ],
     check: CheckMode::Runs,
@@ -43,8 +44,16 @@ impl Module for GuardStatus {
             let hosts = call.fleet.hosts();
             let each: Vec<BoxFuture<'_, _>> =
                 hosts.iter().map(|host| Box::pin(search(call.fleet, host)) as BoxFuture<'_, _>).collect();
-            let all: Vec<Option<Searched>> = futures_util::stream::iter(each).buffered(WIDTH).collect().await;
-            let all: Vec<Searched> = all.into_iter().flatten().collect();
+            let searched: Vec<_> = futures_util::stream::iter(each).buffered(WIDTH).collect().await;
+            let (mut all, mut unasked_hosts) = (Vec::<Searched>::new(), Vec::new());
+            for (host, result) in hosts.iter().zip(searched) {
+                match result {
+                    Ok(found) => all.extend(found),
+                    Err(Failure { fault, msg, .. }) => {
+                        unasked_hosts.push(json!({ "host": host, "fault": fault, "why": msg }));
+                    }
+                }
+            }
             let known = all.iter().map(|one| OnHost { host: one.host.clone(), units: one.found.asked() });
             let known: Vec<OnHost> = known.filter(|on| !on.units.is_empty()).collect();
             let doubts = Mutex::new(Vec::new());
@@ -59,6 +68,7 @@ impl Module for GuardStatus {
             let clusters: Vec<Value> = clusters.map(|one| cluster(&one, &all)).collect();
             let result = Map::from_iter([
                 ("clusters".to_owned(), Value::from(clusters)),
+                ("unasked_hosts".to_owned(), Value::from(unasked_hosts)),
                 ("doubts".to_owned(), json!(*doubts.lock())),
             ]);
             Ok(Outcome { result, ..Outcome::default() })
@@ -76,15 +86,19 @@ struct Searched {
     stays: u64,
 }
 
-async fn search(fleet: &dyn Fleet, host: &str) -> Option<Searched> {
-    let probe = fleet.probe(host).await.ok()?;
-    let found = Found::on(fleet, host, &probe).await.ok().filter(Found::has_members)?;
-    Some(Searched {
+/// Searches a host; `None` if it has no members.
+async fn search(fleet: &dyn Fleet, host: &str) -> Result<Option<Searched>, Failure> {
+    let probe = fleet.probe(host).await?;
+    let found = Found::on(fleet, host, &probe).await?;
+    if !found.has_members() {
+        return Ok(None);
+    }
+    Ok(Some(Searched {
         host: host.to_owned(),
         found,
         on_hold: probe.stops_on_hold().await.unwrap_or_default(),
         stays: probe.gates_stay().await.unwrap_or_default(),
-    })
+    }))
 }
 
 /// Returns the members that no guard can ask, if there are any.
