@@ -78,7 +78,7 @@ impl Inventory {
     /// Those of [`Inventory::load`], an inventory file that no password opens, and what Ansible says.
     pub fn from_sources(sources: &Sources<'_>) -> Result<(Self, Vec<Warning>), InventoryError> {
         let Sources { paths, playbook_dir, vault, ansible } = sources;
-        let mut loader = Loader { inventory: Self::new(), warnings: Vec::new(), vault, plugin: None };
+        let mut loader = Loader::new(vault);
         for source in *paths {
             loader.source(source)?;
         }
@@ -100,6 +100,19 @@ impl Inventory {
         inventory.shrink();
         Ok((inventory, warnings))
     }
+
+    /// Returns the names of the groups and hosts that can be read without a password, and without running a script or a plugin. Files with
+    /// faults are skipped.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn written_names(sources: &[PathBuf]) -> Vec<String> {
+        let vault = Vault::default();
+        let mut loader = Loader { only_names: true, ..Loader::new(&vault) };
+        for source in sources {
+            let _ = loader.source(source);
+        }
+        loader.inventory.group_names().chain(loader.inventory.host_names()).map(str::to_owned).collect()
+    }
 }
 
 struct Loader<'v> {
@@ -108,9 +121,15 @@ struct Loader<'v> {
     vault: &'v Vault,
     /// The first file that names an inventory plugin, and where.
     plugin: Option<(PathBuf, Place)>,
+    /// Whether scripts and files with faults are skipped.
+    only_names: bool,
 }
 
-impl Loader<'_> {
+impl<'v> Loader<'v> {
+    fn new(vault: &'v Vault) -> Self {
+        Self { inventory: Inventory::new(), warnings: Vec::new(), vault, plugin: None, only_names: false }
+    }
+
     fn by_ansible(
         &mut self,
         ansible: &Ansible,
@@ -156,7 +175,11 @@ impl Loader<'_> {
             if passed_over {
                 continue;
             }
-            if path.is_dir() { self.folder(&path, depth + 1)? } else { self.file(&path)? }
+            if path.is_dir() {
+                self.folder(&path, depth + 1)?;
+            } else if let (Err(error), false) = (self.file(&path), self.only_names) {
+                return Err(error);
+            }
         }
         Ok(())
     }
@@ -170,6 +193,9 @@ impl Loader<'_> {
         let Input { source, executable } = file::read(path, !yaml)?;
         let source = self.vault.source(source)?;
         if executable && source.text.starts_with("#!") {
+            if self.only_names {
+                return Ok(());
+            }
             return dynamic::run_into(&mut self.inventory, path, &mut self.warnings);
         }
         let absolute = std::path::absolute(path).map_err(InventoryError::read(path))?;
