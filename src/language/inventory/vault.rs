@@ -146,6 +146,8 @@ struct Inner {
     /// What is known about encrypted values: the keys take milliseconds to make, and each use of a variable decrypts it.
     values: Mutex<HashMap<String, Result<SecretString, VaultError>>>,
     secrets: Mutex<Secrets>,
+    /// How to give a password, if not with an option.
+    advice: OnceLock<String>,
 }
 
 impl fmt::Debug for Vault {
@@ -158,6 +160,12 @@ impl Vault {
     /// Creates a vault whose passwords are read when something encrypted is read for the first time.
     pub fn new(load: impl FnOnce() -> VaultKeys + Send + 'static) -> Self {
         Self(Arc::new(Inner { load: Mutex::new(Some(Box::new(load))), ..Inner::default() }))
+    }
+
+    /// Sets the help for a text that no password opens, for a command that has no options for passwords.
+    #[doc(hidden)]
+    pub fn advise(&self, advice: String) {
+        self.0.advice.get_or_init(|| advice);
     }
 
     fn keys(&self) -> &VaultKeys {
@@ -177,7 +185,13 @@ impl Vault {
     /// # Errors
     /// The bytes are damaged, or no password opens them.
     pub fn decrypt(&self, bytes: &[u8]) -> Result<Zeroizing<Vec<u8>>, VaultError> {
-        self.keys().decrypt(bytes).map(|(text, _)| text)
+        let keys = self.keys();
+        keys.decrypt(bytes).map(|(text, _)| text).map_err(|mut error| {
+            if let (Some(help), Some(advice)) = (&mut error.help, self.0.advice.get()) {
+                *help = keys.faults.iter().chain([advice]).cloned().collect::<Vec<_>>().join("; ");
+            }
+            error
+        })
     }
 
     /// Returns the source with its text decrypted if the whole text is encrypted.
