@@ -14,7 +14,7 @@ use super::sinks::journal_fault;
 use super::{diagnostic, inputs};
 use crate::engine::{Options, Run};
 use crate::events::Fault;
-use crate::inventory::{Source, looks};
+use crate::inventory::{Place, Problem, Source, looks};
 use crate::journal::StateDir;
 use crate::playbook::Search;
 use crate::transport::ConnectError;
@@ -73,7 +73,12 @@ impl OneTask {
         set: impl FnOnce(&mut Options),
     ) -> Result<Self, Exit> {
         let search = inputs::search(connection, &play.name, play, inputs::extra_vars(connection)?);
-        let playbook = inputs::playbook(play, connection, &search);
+        let mut playbook = inputs::playbook(play, connection, &search);
+        // Messages show the pattern as it was typed, not the play around it.
+        for hosts in playbook.plays.iter_mut().map(|play| &mut play.hosts) {
+            let pattern = Source::new(&play.name, hosts.as_str().unwrap_or_default());
+            hosts.place = Place::new(&pattern, 0, pattern.text.len());
+        }
         let inventory = inputs::inventory(connection, None)?;
         let (state, id) = new_run(output)?;
         let mut options = options(what, connection, search, &state, &id)?;
@@ -128,8 +133,9 @@ pub(super) fn require_hosts(run: &Run) -> Result<(), Exit> {
     if run.plays().is_empty() || run.plays().iter().any(|play| !play.hosts.is_empty()) {
         return Ok(());
     }
-    let why: Vec<&str> = run.plays().iter().filter_map(|play| play.skipped.as_deref()).collect();
-    Err(refuse(Fault::Input, &format!("no hosts to run on: {}", why.join("; "))))
+    let problems = run.plays().iter().filter_map(|play| play.without_hosts.clone());
+    let problems = problems.map(|why| Problem { message: format!("no hosts to run on: {}", why.message), ..why });
+    Err(diagnostic::refuse(&problems.collect::<Vec<_>>()))
 }
 
 /// Returns what opens the sessions: over SSH, as the command line says.

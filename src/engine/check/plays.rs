@@ -10,9 +10,10 @@ use crate::engine::run::prepared::{Planned, Run};
 use crate::engine::run::scope::{HostScope, Lists, PlayScope};
 use crate::engine::run::store::Store;
 use crate::engine::run::vars_files::VarsFiles;
-use crate::inventory::{Limit, Place, Problem, Source, UnknownNames, Warning};
+use crate::inventory::{Limit, PatternError, Place, Problem, Source, UnknownNames, Warning};
 use crate::playbook::{HostOrder, Play};
 
+use super::problems::with_help;
 use super::variable_files::files_of_play;
 
 /// Finds the hosts of each play.
@@ -25,7 +26,7 @@ pub(super) fn plan(run: &Run) -> Result<(Vec<Planned>, Vec<String>), Vec<Problem
             Ok(limit) => limit,
             Err(error) => {
                 let source = Source::new("<--limit>", text.as_str());
-                return Err(vec![Problem::new(&Place::new(&source, 0, text.len()), error.to_string())]);
+                return Err(vec![wrong_pattern(&Place::new(&source, 0, text.len()), &error)]);
             }
         },
         None => None,
@@ -62,8 +63,16 @@ fn plan_play(run: &Run, play: &Play, limit: Option<&Limit>, found: &mut Vec<Warn
         Value::Array(parts) => parts.iter().map(|part| part.as_str().unwrap_or_default()).collect::<Vec<_>>().join(","),
         other => return Err(Problem::new(&play.hosts.place, format!("`hosts` must be a pattern, not {other}"))),
     };
-    let selected = run.inventory().select(&pattern, limit, UnknownNames::Warn, found);
-    let selected = selected.map_err(|error| Problem::new(&play.hosts.place, error.to_string()))?;
+    let mut unmatched = Vec::new();
+    let selected = run.inventory().select(&pattern, limit, UnknownNames::Warn, &mut unmatched);
+    let selected = selected.map_err(|error| wrong_pattern(&play.hosts.place, &error))?;
+    let unknown = if unmatched.is_empty() { None } else { unknown_name(run, &pattern, &play.hosts.place) };
+    found.extend(match (&unknown, unmatched.as_slice()) {
+        (Some(problem), [_]) => vec![Warning { message: with_help(problem), place: None }],
+        _ => {
+            unmatched.into_iter().map(|warning| Warning { place: Some(play.hosts.place.clone()), ..warning }).collect()
+        }
+    });
     let mut hosts: Vec<String> = selected.into_iter().map(ToOwned::to_owned).collect();
     order(&mut hosts, play.order);
     let name = play.name.as_ref().and_then(|node| run.templates.value(node, &scope).ok());
@@ -72,7 +81,36 @@ fn plan_play(run: &Run, play: &Play, limit: Option<&Limit>, found: &mut Vec<Warn
         Some(_) => format!("no host of `{pattern}` is within --limit"),
         None => format!("`{pattern}` matches no host"),
     });
-    Ok(Planned { name: name.unwrap_or(pattern), hosts, skipped, files: VarsFiles::default(), folder })
+    let without_hosts = skipped.as_ref().map(|why| unknown.unwrap_or_else(|| Problem::new(&play.hosts.place, why)));
+    Ok(Planned { name: name.unwrap_or(pattern), hosts, skipped, without_hosts, files: VarsFiles::default(), folder })
+}
+
+/// Returns the first name in a pattern that is neither a host nor a group.
+fn unknown_name(run: &Run, pattern: &str, place: &Place) -> Option<Problem> {
+    let error = run.inventory().select(pattern, None, UnknownNames::Refuse, &mut Vec::new()).err()?;
+    Some(wrong_pattern(place, &error))
+}
+
+/// Returns what is wrong with the pattern at a place. The caret is under an unknown name, unless a template gives that name.
+fn wrong_pattern(place: &Place, error: &PatternError) -> Problem {
+    let PatternError::Unknown { name, nearest } = error else { return Problem::new(place, error.to_string()) };
+    let message = PatternError::Unknown { name: name.clone(), nearest: None }.to_string();
+    let help = match nearest {
+        Some(nearest) => format!("did you mean `{nearest}`?"),
+        None => "`quorate inventory --graph` shows the hosts and groups".to_owned(),
+    };
+    Problem::new(&place_of(name, place).unwrap_or_else(|| place.clone()), message).help(help)
+}
+
+/// Finds a name as a whole word within a place.
+fn place_of(name: &str, within: &Place) -> Option<Place> {
+    let text = within.source.text.get(within.start..within.end)?;
+    let is_of_name = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
+    let (at, _) = text.match_indices(name).find(|(at, _)| {
+        let (before, after) = (text.get(..*at).unwrap_or_default(), text.get(at + name.len()..).unwrap_or_default());
+        !before.ends_with(is_of_name) && !after.starts_with(is_of_name)
+    })?;
+    Some(Place::new(&within.source, within.start + at, within.start + at + name.len()))
 }
 
 /// Returns the folder of the playbook that contains a play. One that comes with the program has none.

@@ -43,6 +43,8 @@ pub struct Planned {
     pub hosts: Vec<String>,
     /// Why the play has no hosts, if it has none.
     pub skipped: Option<String>,
+    /// Why the play has no hosts, with the place of its pattern.
+    pub(crate) without_hosts: Option<Problem>,
     /// The variables from `vars_files`.
     pub(crate) files: VarsFiles,
     /// The folder of the playbook that contains it, if it was imported; otherwise that of the run's playbook.
