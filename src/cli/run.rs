@@ -61,7 +61,11 @@ pub(super) fn all(arguments: &Arguments, first: usize, resumed: Option<&Resumed<
         return abreast::in_order(left, |path| {
             let inventories = Some(&inventories);
             let row = Row { began: row.began.clone(), number: 1, follows: None, resumed, inventories };
-            let prepared = prepared(arguments, path, &row);
+            let prepared = prepared(arguments, path, &row).and_then(|prepared| match arguments.job {
+                // `quorate job check` says whether the job would run.
+                Some(_) => prepare::require_hosts(&prepared.run).map(|()| prepared),
+                None => Ok(prepared),
+            });
             prepared.map_or_else(|exit| exit, |prepared| console::answer(&listing::of(arguments, path, &prepared.run)))
         });
     }
