@@ -3,6 +3,10 @@
 
 #[path = "cli/as_in_ansible.rs"]
 mod as_in_ansible;
+#[path = "cli/completion.rs"]
+mod completion;
+#[path = "cli/jobs.rs"]
+mod jobs;
 #[path = "cli/on_paper.rs"]
 mod on_paper;
 #[path = "cli/past_runs.rs"]
@@ -19,6 +23,8 @@ mod resume;
 mod settings;
 #[path = "cli/signals.rs"]
 mod signals;
+#[path = "cli/unanswered.rs"]
+mod unanswered;
 #[path = "cli/vault.rs"]
 mod vault;
 
@@ -233,6 +239,48 @@ fn exec_groups_equal_outputs_and_returns_the_exit_code() {
     let ill = quorate.run(&["exec", "h1", "-i", "inv.ini", "--shell", "--", "echo $((1+1)); exit 3"]);
     assert_eq!(code(&ill), 2);
     assert_eq!(stdout(&ill), "h1 | rc=3\n    2\n");
+}
+
+#[test]
+fn exec_needs_no_dashes_unless_a_word_has_two_meanings() {
+    let quorate = Quorate::new();
+    quorate.file("inv.ini", "h1 ansible_connection=local\n");
+    let plain = quorate.run(&["exec", "all", "-i", "inv.ini", "uname", "-s"]);
+    assert_eq!((code(&plain), stdout(&plain).as_str()), (0, "h1 | rc=0\n    Linux\n"), "{}", stderr(&plain));
+    let doubtful = quorate.run(&["exec", "all", "-i", "inv.ini", "touch", "mark", "--check"]);
+    assert_eq!(code(&doubtful), 5);
+    assert!(stderr(&doubtful).contains("quorate exec all -i inv.ini --check -- touch mark"), "{}", stderr(&doubtful));
+    assert!(!quorate.folder.path().join("mark").exists());
+}
+
+#[test]
+fn man_makes_its_folder() {
+    let quorate = Quorate::new();
+    assert_eq!(code(&quorate.run(&["man", "man/man1"])), 0);
+    assert!(quorate.folder.path().join("man/man1/quorate-run.1").is_file());
+}
+
+#[test]
+fn a_misspelt_host_or_group_is_shown_with_a_caret_and_the_nearest_name() {
+    let quorate = Quorate::new();
+    let play = "- hosts: ectd\n  gather_facts: false\n";
+    quorate.file("inv.ini", "[etcd]\nn1\n").file("p.yml", play).file("q.yml", &play.replace("ectd", "all:!ectd"));
+    for (line, marked) in [
+        ("run p.yml", "1 | - hosts: ectd\n  |          ^^^^\n"),
+        ("run p.yml --limit n1", "1 | - hosts: ectd\n  |          ^^^^\n"),
+        ("run ping --limit n1,ectd", "1 | n1,ectd\n  |    ^^^^\n"),
+        ("exec all:&ectd -m ping", "1 | all:&ectd\n  |      ^^^^\n"),
+        ("status --group ectd", "1 | ectd\n  | ^^^^\n"),
+    ] {
+        let output = quorate.run(&format!("{line} -i inv.ini").split(' ').collect::<Vec<_>>());
+        let text = stderr(&output);
+        assert_eq!(code(&output), 5, "{line}: {text}");
+        assert!(text.contains(marked) && text.contains("help: did you mean `etcd`?"), "{line}: {text}");
+    }
+    // As in Ansible, the play runs if it has other hosts.
+    let warned = quorate.run(&["run", "q.yml", "-i", "inv.ini"]);
+    let text = stdout(&warned) + &stderr(&warned);
+    assert!(code(&warned) == 0 && text.contains("q.yml:1:15: `ectd`") && text.contains("mean `etcd`?"), "{text}");
 }
 
 #[test]

@@ -155,7 +155,7 @@ pub(super) fn json_lines(rows: impl IntoIterator<Item = Value>) -> String {
 
 /// Checks that a run ID is complete: hosts know runs only by their full IDs.
 pub(super) fn whole_id(given: &str, told_by: &str) -> Result<String, Exit> {
-    let wrong = format!("`{given}` is not a run ID, which has 26 characters: {told_by}");
+    let wrong = format!("`{given}` is not a run ID: all 26 characters are needed\n  help: {told_by}");
     ulid::Ulid::from_string(given).map(|id| id.to_string()).map_err(|_| console::refuse(Fault::Input, &wrong))
 }
 

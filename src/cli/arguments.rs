@@ -13,7 +13,7 @@ use clap_complete::Shell;
 use super::exit;
 use super::window::Window;
 
-pub(super) use job::{Job, JobCommand};
+pub(super) use job::{JOBS, Job, JobCommand};
 pub(super) use options::{AnyCluster, Cluster, Connection, EtcdLogin, Output, Part, forks};
 pub(super) use past_runs::{Format, Report, Runs};
 pub(super) use vault::{
@@ -21,7 +21,7 @@ pub(super) use vault::{
     VaultPasswords, View,
 };
 
-/// Rolling maintenance over SSH that never leaves a cluster without its quorum.
+/// Runs Ansible playbooks over SSH without costing a cluster its quorum.
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, max_term_width = 100, subcommand_required = true, arg_required_else_help = true)]
 #[command(after_help = exit::table())]
@@ -39,33 +39,38 @@ pub(super) enum Command {
     /// Show what a run would do, step by step, without changing anything.
     #[command(after_help = "Example:\n  quorate plan etcd-upgrade -i inventory/prod.yml \\\n      \
         -e etcd_version=3.7.3 -e etcd_releases=./releases\n\n\
-        Exit codes: 0 planned (read the warnings), 2 the check could not go on at a task, 3 refused, \
+        Exit codes: 0 planned (read the warnings), 2 a task failed in the check run, 3 refused, \
         4 a host is unreachable, 5 invalid input")]
     Plan(Box<Plan>),
     /// Run one command or module on many hosts; hosts with the same output are shown together.
-    #[command(after_help = "Examples:\n  quorate exec etcd -i inventory/prod.yml -- systemctl is-active etcd\n  \
+    #[command(after_help = "Examples:\n  quorate exec etcd -i inventory/prod.yml systemctl is-active etcd\n  \
+        quorate exec all -i inventory/prod.yml -- df -h\n  \
         quorate exec all -i inventory/prod.yml -m ping\n  \
         quorate exec 'etcd:!n3' -i inventory/prod.yml --shell -- 'df -h /var/lib | tail -1'\n\n\
-        A command that restarts a member of an etcd cluster does so on one host at a time, with the guard's permission.\n\
+        Put quorate's options before the command. Put `--` before a command that has an option of the same name, such as `-h` or `-i`, and \
+        always in scripts.\n\
+        A command that restarts a member of a guarded cluster does so on one host at a time, with the guard's permission.\n\
         Exit codes: 0 success, 2 a command failed, 3 the guard refused, 4 a host is unreachable, 6 a host key is unknown or changed, 8 another \
-        run is working on the cluster, 11 a member does not come back")]
+        run is working on the cluster, 11 a member did not come back")]
+    #[command(override_usage = "quorate exec [OPTIONS] <PATTERN> [--] <CMD>...\n       \
+        quorate exec [OPTIONS] <PATTERN> -m <MODULE> [-a <ARGUMENTS>]")]
     Exec(Box<Exec>),
     /// List past runs, newest first: start, duration, playbooks, result, and progress on the hosts.
     #[command(
         after_help = "Examples:\n  quorate runs\n  quorate runs --metrics /var/lib/prometheus/node-exporter/quorate.prom\n  quorate runs --json -n 1000 | jq -r 'select(.state == \"killed\").run'\n\n\
-        A run whose journal has no last line is `running` while a process holds the journal's lock, and `killed` otherwise.\n\
+        A run without a result is `running` if its process is alive, and `killed` otherwise.\n\
         Hosts: done; in doubt (a step was started and its outcome is unknown); failed; begun (something is left to do); untouched.\n\
         Exit codes: 0 listed, including damaged journals; 7 the folder cannot be read"
     )]
     Runs(Runs),
     /// Resume an unfinished run from the current state of the hosts.
-    #[command(after_help = "Examples:\n  quorate resume\n  quorate resume 01M8E8S1Z --until 04:00\n\n\
-        The original command is repeated, with its inventory and variables as the files are now: the unfinished playbook, then those \
-        that were not started. Only its `--until` is not reused.\n\
-        Without RUN: the newest unsuccessful run, unless it was already resumed or its playbook has since succeeded on all its hosts.\n\
+    #[command(after_help = "Examples:\n  quorate resume 01M8E8S1Z\n  quorate resume 01M8E8S1Z --until 04:00\n\n\
+        quorate repeats the run's command: first the unfinished playbook, then those that were not started. It reads the playbooks, the \
+        inventory and the variables files again, and keeps all options except `--until`.\n\
+        Without RUN, it takes the newest run, or says that nothing is left to do. It never starts an older run by itself.\n\
         Exit codes: 0 done, or nothing to do; 5 no such run; 8 the run is still running; otherwise those of `run`")]
     Resume(Resume),
-    /// Show a past run from its journal: as the terminal showed it, in five lines, as a web page, or for programs.
+    /// Show a past run: its full output, a summary, a web page, JSON or a JUnit report.
     #[command(
         after_help = "Examples:\n  quorate report last\n  quorate report last --short\n  quorate report 01M8E8S1Z --html run.html\n  \
         quorate report DZHRPW -v\n\n\
@@ -88,14 +93,14 @@ pub(super) enum Command {
         #[command(subcommand)]
         command: Box<VaultCommand>,
     },
-    /// Show all guarded clusters of an inventory: members, health, leader, and who may stop now.
+    /// Show all guarded clusters of an inventory: members, health, leader, and which members may stop now.
     #[command(after_help = "Example:\n  quorate status -i inventory/prod.yml\n\n\
-        Clusters of etcd are always shown; others if `quorate_guards` names them (`quorate guards`).\n\
-        Exit codes: 0 all members are healthy, 3 no guarded cluster, 4 too many hosts could not be asked, \
-        5 a guard has no member, 11 a member is not healthy, \
-        12 too few are healthy")]
+        etcd clusters are always shown. Other clusters are shown if the variable `quorate_guards` names their guards; see `quorate guards`.\n\
+        Exit codes: 0 all members are healthy, 3 no host has a guarded cluster, 4 a host could not be asked, \
+        5 a guard has no member, 6 a host key is unknown or changed, 11 a member is not healthy or does not answer, \
+        12 too few members are healthy")]
     Status(Box<AnyCluster>),
-    /// List the descriptions of guards that come with quorate, or print one.
+    /// List the guards that come with quorate, or print the description of one.
     #[command(after_help = "Examples:\n  quorate guards\n  quorate guards show galera > group_vars/galera.yml")]
     Guards {
         #[command(subcommand)]
@@ -112,7 +117,7 @@ pub(super) enum Command {
         #[command(subcommand)]
         command: Lock,
     },
-    /// Reconstruct a run from the records on its hosts, for when the machine that ran it is lost with its journal.
+    /// Reconstruct a run from the records on its hosts, if its journal is lost.
     #[command(after_help = "Example:\n  quorate receipts -i inventory/prod.yml\n\n\
         Exit codes: 0 all hosts answered, 4 a host did not, 5 not a run ID, 6 a host key is unknown or changed, \
         20 stopped before all hosts were asked")]
@@ -121,6 +126,7 @@ pub(super) enum Command {
     #[command(after_help = "Examples:\n  quorate doc\n  quorate doc copy")]
     Doc {
         /// The module's name.
+        #[arg(value_name = "MODULE")]
         module: Option<String>,
     },
     /// List the playbooks that come with quorate, or print one.
@@ -132,15 +138,17 @@ pub(super) enum Command {
     /// Write the manual pages, one for each command.
     #[command(after_help = "Example:\n  sudo quorate man /usr/local/share/man/man1 && man quorate-run")]
     Man {
-        /// The folder for the pages, which must exist.
+        /// The folder for the pages; it is made if it does not exist.
+        #[arg(value_name = "FOLDER")]
         folder: PathBuf,
     },
     /// Print the completion script for a shell.
-    #[command(after_help = "Example:\n  quorate completions bash > ~/.local/share/bash-completion/completions/quorate")]
-    Completions {
-        /// The shell.
-        shell: Shell,
-    },
+    #[command(after_help = "Examples:\n  source <(quorate completions bash)    # in ~/.bashrc\n  \
+        source <(quorate completions zsh)     # in ~/.zshrc, after compinit\n  \
+        quorate completions fish > ~/.config/fish/completions/quorate.fish\n\n\
+        In bash, zsh and fish, Tab also completes playbooks, modules, guards, hosts, groups, runs and jobs. Hosts and groups come from the `-i` \
+        on the line, or from the inventory in ansible.cfg. Tab never runs an inventory script or plugin, asks for a password, or contacts a host.")]
+    Completions(Completions),
 }
 
 impl Command {
@@ -162,12 +170,17 @@ impl Command {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Etcd {
-    /// Show members, versions, leader, indices, health and the end of certificates in one table.
+    /// Show members, versions, leader, indices, health and the expiry of certificates in one table.
     #[command(after_help = "Example:\n  quorate etcd status -i inventory/prod.yml --group etcd\n\n\
-        Exit codes: 0 all members are healthy, 11 a member is unhealthy or does not answer, 4 members could not be asked \
-        and it is not known whether the quorum holds, 12 the quorum is lost, 3 all members are healthy but a host has none, 9 a certificate ends soon \
-        (with --certificate-days); these take precedence: 6 a host key is unknown or \
-        changed, 20 stopped before all members were asked")]
+        Exit codes:\n   \
+        0  all members are healthy\n   \
+        3  all members are healthy, but a host of the group has no member\n   \
+        4  members could not be asked, so it is not known whether the quorum holds\n   \
+        6  a host key is unknown or changed, whatever the state of the members\n   \
+        9  a certificate expires soon (only with --certificate-days)\n  \
+        11  a member is unhealthy or does not answer\n  \
+        12  the quorum is lost\n  \
+        20  stopped before all members were asked")]
     Status(Box<Status>),
 }
 
@@ -176,6 +189,7 @@ pub(super) enum Playbooks {
     /// Print a playbook, to copy and change it.
     Show {
         /// The playbook's name.
+        #[arg(value_name = "PLAYBOOK")]
         name: String,
     },
 }
@@ -185,6 +199,7 @@ pub(super) enum Guards {
     /// Print a description, to copy and change it.
     Show {
         /// The guard's name.
+        #[arg(value_name = "GUARD")]
         name: String,
     },
 }
@@ -195,7 +210,7 @@ pub(super) enum Lock {
     #[command(after_help = "Example:\n  quorate lock show -i inventory/prod.yml\n\n\
         Exit codes: 0 all hosts answered, 4 a host did not, 6 a host key is unknown or changed, 20 stopped before all hosts were asked")]
     Show(Box<Cluster>),
-    /// Break the lock of a run whose machine is lost for good; if the run is still running, it changes nothing more after that.
+    /// Break the lock of a run whose machine is lost for good. If that run is still running, the hosts refuse its further changes.
     #[command(
         after_help = "Example:\n  quorate lock break -i inventory/prod.yml --run 01ARZ3NDEKTSV4RRFFQ69G5FAV \\\n      \
         --reason 'bastion7 burnt down'"
@@ -222,7 +237,7 @@ pub(super) struct Plan {
 /// `quorate run`.
 #[derive(Debug, Args)]
 pub(super) struct Run {
-    /// The playbooks, run in this order until one fails or the run is stopped: files, or names that `quorate playbooks` lists.
+    /// The playbooks: files, or names that `quorate playbooks` lists. They run in this order until one fails.
     #[arg(required = true, value_name = "PLAYBOOK")]
     pub(super) playbooks: Vec<PathBuf>,
     #[command(flatten)]
@@ -245,7 +260,7 @@ pub(super) struct Run {
     /// Ask before each task: no, yes, or continue without asking.
     #[arg(long)]
     pub(super) step: bool,
-    /// Accepted as in Ansible, without effect: no facts are kept from one run to the next.
+    /// Has no effect, since quorate keeps no facts between runs; accepted because Ansible has it.
     #[arg(long)]
     pub(super) flush_cache: bool,
     /// Run notified handlers even on hosts that failed.
@@ -272,6 +287,7 @@ pub(super) struct Run {
 #[derive(Debug, Args)]
 pub(super) struct Exec {
     /// The hosts: a host pattern.
+    #[arg(value_name = "PATTERN")]
     pub(super) pattern: String,
     #[command(flatten)]
     pub(super) connection: Connection,
@@ -288,10 +304,10 @@ pub(super) struct Exec {
     /// Call this module in place of a command, as `ansible -m` does.
     #[arg(short, long = "module-name", value_name = "MODULE", conflicts_with_all = ["command", "shell"])]
     pub(super) module: Option<String>,
-    /// The module's arguments: `key=value …`, or a JSON mapping. Without -m, a command.
+    /// The module's arguments: `key=value …`, or a JSON mapping. Without -m, this is the command to run.
     #[arg(short, long = "args", value_name = "ARGUMENTS", conflicts_with_all = ["command", "shell"])]
     pub(super) arguments: Option<String>,
-    /// The command and its arguments, after `--`; each argument is passed unchanged.
+    /// The command and its arguments; each argument is passed unchanged.
     #[arg(last = true, required_unless_present_any = ["module", "arguments"], value_name = "CMD")]
     pub(super) command: Vec<String>,
 }
@@ -338,7 +354,7 @@ pub(super) struct Status {
     pub(super) cluster: Cluster,
     #[command(flatten)]
     pub(super) login: EtcdLogin,
-    /// End with 9 if a certificate ends within this many days. Without it, certificates that end within 30 days are only named.
+    /// Exit with 9 if a certificate expires within this many days (default: only warn, 30 days before).
     #[arg(long, value_name = "DAYS")]
     pub(super) certificate_days: Option<u32>,
 }
@@ -369,11 +385,11 @@ pub(super) struct Receipts {
 /// `quorate resume`.
 #[derive(Debug, Args)]
 pub(super) struct Resume {
-    /// The run: its ID, or at least six characters from the start or end of its ID (default: the newest run with something left to do).
+    /// The run: its ID, or at least six characters from the start or end of its ID (default: the newest run).
     #[arg(value_name = "RUN")]
     pub(super) run: Option<String>,
-    /// Start no host that would not finish before this time, as with `run --until`. The run's original `--until` no longer applies, so a run that
-    /// had one needs this option or --no-until.
+    /// Start a host only if it can finish before this time, as with `run --until`. If the run had a time limit, either this option or
+    /// --no-until is required.
     #[arg(long, value_name = "TIME")]
     pub(super) until: Option<Window>,
     /// Resume without a time limit, although the run had one.
@@ -388,6 +404,19 @@ pub(super) struct Resume {
     /// Folder of the runs' journals (default: $QUORATE_STATE_DIR, else /var/lib/quorate for root, ~/.local/state/quorate for others).
     #[arg(long, value_name = "FOLDER")]
     pub(super) state_dir: Option<PathBuf>,
+}
+
+/// `quorate completions`.
+#[derive(Debug, Args)]
+pub(super) struct Completions {
+    /// The shell.
+    pub(super) shell: Shell,
+    /// The command line up to the cursor: print what its last word may become. The scripts use this.
+    #[arg(long, value_name = "TEXT", hide = true)]
+    pub(super) typed: Option<String>,
+    /// The whole command line.
+    #[arg(long, value_name = "TEXT", hide = true, default_value = "")]
+    pub(super) line: String,
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! `quorate doc`: describes modules from their table.
 
 use comfy_table::{ContentArrangement, Table, presets};
+use indexmap::IndexSet;
 
 use super::console;
 use super::exit::Exit;
@@ -22,7 +23,7 @@ pub(super) fn run(module: Option<&str>) -> Exit {
         ["ansible.builtin.", "ansible.legacy."].iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name);
     match find(name) {
         Some(row) if foreign::is_row(row) => console::answer(&format!(
-            "{name}: quorate does not have this module itself; it runs those of Ansible with an installed ansible-core\n\
+            "{name} is not built into quorate; it runs through ansible-core, if that is installed\n\
              `ansible-doc {name}` describes it\n"
         )),
         Some(row) => console::answer(&described(row)),
@@ -41,14 +42,14 @@ fn list() -> String {
     let mut rows: Vec<&Row> = ROWS.iter().collect();
     rows.sort_by_key(|row| row.name);
     for row in rows {
-        table.add_row([row.name, row.doc]);
+        table.add_row([row.name, row.doc].map(visible));
     }
     drawn(&table)
 }
 
 fn described(row: &Row) -> String {
     let mut first = new_table();
-    first.add_row([format!("{}: {}", row.name, row.doc)]);
+    first.add_row([visible(&format!("{}: {}", row.name, row.doc))]);
     let mut text = drawn(&first);
     if !row.aliases.is_empty() {
         text.push_str(&format!("also called: {}\n", row.aliases.join(", ")));
@@ -79,14 +80,14 @@ fn described(row: &Row) -> String {
     if !row.arguments.is_empty() {
         let mut table = new_table();
         for argument in row.arguments {
-            table.add_row([argument.name.to_owned(), kind(argument), sentence(argument)]);
+            table.add_row([argument.name.to_owned(), kind(argument), visible(&sentence(argument))]);
         }
         text.push_str(&format!("\narguments:\n{}", drawn(&table)));
     }
     if !row.returns.is_empty() {
         let mut table = new_table();
         for (name, doc) in row.returns {
-            table.add_row([*name, *doc]);
+            table.add_row([*name, *doc].map(visible));
         }
         text.push_str(&format!("\nreturns:\n{}", drawn(&table)));
     }
@@ -122,7 +123,9 @@ fn kind(argument: &Argument) -> String {
 fn sentence(argument: &Argument) -> String {
     let mut text = argument.doc.to_owned();
     if !argument.choices.is_empty() {
-        text.push_str(&format!("; one of {}", argument.choices.join(", ")));
+        // A module may take a line break both as it is and as `\n`.
+        let choices: IndexSet<String> = argument.choices.iter().copied().map(visible).collect();
+        text.push_str(&format!("; one of {}", Vec::from_iter(choices).join(", ")));
     }
     if let Some(default) = argument.default {
         text.push_str(&format!("; default {default}"));
@@ -137,6 +140,11 @@ fn sentence(argument: &Argument) -> String {
         text.push_str(&format!("; not supported: {why}"));
     }
     text
+}
+
+/// Escapes control characters as a playbook would write them.
+fn visible(text: &str) -> String {
+    escaped_line(&text.replace('\r', "\\r"))
 }
 
 fn new_table() -> Table {
@@ -162,6 +170,12 @@ mod tests {
     }
 
     #[test]
+    fn control_characters_in_a_row_are_shown_escaped() {
+        let words = described(find("template").unwrap()).split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(words.contains(r"one of \n, \r, \r\n; default \n"), "{words}");
+    }
+
+    #[test]
     fn every_module_is_listed_and_described() {
         let listed = list();
         for row in ROWS {
@@ -170,6 +184,7 @@ mod tests {
             for argument in row.arguments {
                 assert!(text.contains(argument.name), "{}: {}", row.name, argument.name);
             }
+            assert!(!text.contains(|c: char| c.is_control() && c != '\n'), "{text:?}");
             assert!(text.lines().all(|line| line.chars().count() <= usize::from(WIDTH) + 1), "{text}");
         }
     }

@@ -10,13 +10,17 @@ use super::answers::{self, Answer, Asked};
 use super::arguments::{Cluster, Status as Arguments};
 use super::console;
 use super::exit::Exit;
+use super::notes::{Finding, Notes};
 use super::passwords::Passwords;
 use crate::events::Fault;
 use crate::inventory::Source;
 use crate::report::escaped_line;
 
-/// How many days before its end a certificate is named.
+/// How many days before a certificate expires there is a warning.
 const WARN_DAYS: u32 = 30;
+
+/// Why a host counts as having no member.
+const STRANGER: &str = "all members of the cluster answer on other hosts";
 
 /// The known state of one member; an unknown value is `None` and shown as `unknown`.
 ///
@@ -93,7 +97,7 @@ impl Certificate {
         let end = match (&self.ends, &self.problem) {
             (Some(ends), _) if *ends < jiff::Timestamp::now() => format!("expired on {}", ends.strftime("%F")),
             (Some(ends), _) => format!("expires on {}", ends.strftime("%F")),
-            (None, problem) => problem.clone().unwrap_or_else(|| "it is not known when it ends".to_owned()),
+            (None, problem) => problem.clone().unwrap_or_else(|| "its expiry date is unknown".to_owned()),
         };
         format!("{option}: {}: {end}", self.file)
     }
@@ -112,6 +116,27 @@ impl MemberRow {
             None => unknown("no answer".to_owned()),
         }
     }
+
+    /// Whether the member's own host has shown that the member does not run, or does not listen.
+    fn is_down(&self) -> bool {
+        let note = self.note.as_deref().filter(|_| !self.not_asked).unwrap_or_default();
+        ["has no running process", "connection refused"].iter().any(|sign| note.contains(sign))
+    }
+
+    /// Adds the row's note to those below the table.
+    fn explain(&self, notes: &mut Notes) {
+        let finding = match self.healthy {
+            _ if self.not_asked => Finding::NotAsked,
+            _ if self.is_stranger => Finding::NoMember,
+            Some(true) => Finding::Incomplete,
+            Some(false) => Finding::NotHealthy,
+            None if self.is_down() => Finding::Down,
+            None => Finding::HealthUnknown,
+        };
+        if let Some(note) = &self.note {
+            notes.add(&self.host, finding, note);
+        }
+    }
 }
 
 /// Asks the members and shows the table.
@@ -122,7 +147,7 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
             let exit = show(&asked, arguments.cluster.output.json, arguments.certificate_days);
             let denied = |answer: &Answer| answer.not_asked() && answer.why_not().contains("ermission denied");
             if !arguments.cluster.connection.r#become && asked.answers.iter().any(denied) {
-                console::say("only root can see how a member was started; use `--become`");
+                console::say("help: only root can see how a member was started; use `--become`");
             }
             exit
         },
@@ -173,7 +198,9 @@ fn find_strangers(rows: &mut [MemberRow]) {
     }
     for row in rows.iter_mut().filter(|row| row.id.is_none()) {
         row.is_stranger = true;
-        row.note = Some("all members of the cluster answer on other hosts".to_owned());
+        if !row.not_asked {
+            row.note = Some(STRANGER.to_owned());
+        }
     }
 }
 
@@ -214,6 +241,7 @@ fn as_table(rows: &[MemberRow]) -> String {
     let secure = rows.iter().any(|row| !row.certificates.is_empty());
     header.extend(secure.then_some("certificates until"));
     header.push("health");
+    let mut notes = Notes::default();
     table.load_preset(presets::NOTHING).set_header(header);
     for row in rows {
         let index = row.raft_index.map_or("unknown".to_owned(), |index| index.to_string());
@@ -222,12 +250,10 @@ fn as_table(rows: &[MemberRow]) -> String {
             Some(true) => "healthy",
             Some(false) => "unhealthy",
             None if row.is_stranger => "not a member",
+            None if row.is_down() => "down",
             None => "unknown",
         };
-        let health = match &row.note {
-            Some(note) => format!("{health}: {}", escaped_line(&note.replace('\n', "; "))),
-            None => health.to_owned(),
-        };
+        row.explain(&mut notes);
         let (host, id) = (escaped_line(&row.host), text(&row.id));
         let (member, version, cluster, role) =
             (text(&row.member), text(&row.version), text(&row.cluster_version), text(&row.role));
@@ -235,7 +261,7 @@ fn as_table(rows: &[MemberRow]) -> String {
         let until = first_end.map_or("unknown".to_owned(), |ends| ends.strftime("%F").to_string());
         let mut cells = vec![host, member, id, version, cluster, role, index, size];
         cells.extend(secure.then_some(until));
-        cells.push(health);
+        cells.push(health.to_owned());
         table.add_row(cells);
     }
     for column in [6, 7] {
@@ -243,7 +269,7 @@ fn as_table(rows: &[MemberRow]) -> String {
             column.set_cell_alignment(CellAlignment::Right);
         }
     }
-    table.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
+    notes.below(&table.lines().map(|line| line.trim_end().to_owned() + "\n").collect::<String>())
 }
 
 #[cfg(test)]
@@ -283,11 +309,21 @@ mod tests {
         let mut rows = [member("n1", "leader"), member("n2", "follower"), row("n3", "", None)];
         find_strangers(&mut rows);
         assert_eq!(verdict(&rows), Exit(3));
-        assert!(as_table(&rows).contains("not a member: all members of the cluster answer on other hosts"));
+        assert!(as_table(&rows).contains("\nn3 is not a member: all members of the cluster answer on other hosts"));
         // One of the members does not answer, so it may be on that host.
         let mut rows = [member("n1", "leader"), row("n3", "", None)];
         find_strangers(&mut rows);
         assert_eq!(verdict(&rows), Exit(12));
+    }
+
+    #[test]
+    fn a_member_is_only_called_down_if_its_host_was_asked() {
+        let refused = |not_asked| {
+            let note = Some("n3: connection refused".to_owned());
+            as_table(&[MemberRow { note, not_asked, ..row("n3", "", None) }])
+        };
+        assert!(refused(false).ends_with(" down\n\nn3 is down: connection refused\n"), "{}", refused(false));
+        assert!(refused(true).ends_with(" unknown\n\nn3 could not be asked: connection refused\n"));
     }
 
     #[test]
@@ -314,7 +350,7 @@ mod tests {
         assert!(!table.contains('\u{1b}'));
         let mut note = row("n1", "leader", None);
         note.note = Some("it is so\ndo that".to_owned());
-        assert!(as_table(&[note]).contains("unknown: it is so; do that"));
+        assert!(as_table(&[note]).ends_with("unknown\n\nn1 is not known to be healthy: it is so\n  do that\n"));
     }
 
     #[test]

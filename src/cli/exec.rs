@@ -1,5 +1,7 @@
 //! `quorate exec`: runs one command on many hosts, as a play with one task.
 
+pub(super) mod dashes;
+
 use std::io::{IsTerminal, stdout};
 use std::sync::Arc;
 

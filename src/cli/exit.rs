@@ -65,7 +65,8 @@ pub(super) fn meaning(code: u8) -> &'static str {
 
 /// Returns the end of `quorate --help`: an example and the table of exit codes.
 pub(super) fn table() -> String {
-    let mut text = "Example:\n  quorate run ping -i inventory/prod.yml\n\n".to_owned();
+    let mut text =
+        "Examples:\n  quorate status -i inventory/prod.yml\n  quorate run ping -i inventory/prod.yml\n\n".to_owned();
     text.push_str("Exit codes:\n    0  done, or nothing to do\n");
     for fault in FAULTS {
         text.push_str(&format!("  {:>3}  {}\n", fault.exit_code(), fault.meaning()));

@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 use super::answers::{self, Answer, Asked};
 use super::arguments::{Cluster, LockBreak};
 use super::exit::Exit;
+use super::notes::{Finding, Notes};
 use super::prepare::OneTask;
 use super::signals::Signals;
 use super::sinks::{self, Reasons, Sinks};
@@ -67,12 +68,16 @@ fn as_json(row: &Row) -> Value {
 fn as_table(rows: &[Row]) -> String {
     let mut table = Table::new();
     table.load_preset(presets::NOTHING).set_header(["host", "lock", "run", "of", "since", "silent", "what"]);
+    let mut notes = Notes::default();
     for (host, row) in rows {
         let text = |name: &str| escaped_line(row.get(name).and_then(Value::as_str).unwrap_or_default());
         let lock = match row.get("held").and_then(Value::as_bool) {
             Some(true) => "held".to_owned(),
             Some(false) => "free".to_owned(),
-            None => format!("unknown: {}", text("note")),
+            None => {
+                notes.add(host, Finding::NotAsked, row.get("note").and_then(Value::as_str).unwrap_or("no answer"));
+                "unknown".to_owned()
+            }
         };
         let silent = row.get("silent").and_then(Value::as_u64).map(|seconds| format!("{seconds} s"));
         let of = [text("user"), text("from")].join("@");
@@ -87,7 +92,7 @@ fn as_table(rows: &[Row]) -> String {
             text("what"),
         ]);
     }
-    table.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
+    notes.below(&table.lines().map(|line| line.trim_end().to_owned() + "\n").collect::<String>())
 }
 
 #[cfg(test)]
@@ -106,6 +111,7 @@ mod tests {
         let lines: Vec<Vec<&str>> = table.lines().map(|line| line.split_whitespace().collect()).collect();
         assert_eq!(lines[1], ["n1", "free"]);
         assert_eq!(lines[2], ["n2", "held", r"01A\x1b", "ops@b", "3", "s"]);
-        assert_eq!(lines[3], ["n3", "unknown:", "not", "reached"]);
+        assert_eq!(lines[3], ["n3", "unknown"]);
+        assert!(table.ends_with("\n\nn3 could not be asked: not reached\n"), "{table}");
     }
 }

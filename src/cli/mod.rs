@@ -20,6 +20,7 @@ mod listing;
 mod lock;
 mod man;
 mod metrics;
+mod notes;
 mod passwords;
 mod plan;
 mod playbooks;
@@ -41,6 +42,7 @@ mod status;
 mod vault;
 mod vault_passwords;
 mod window;
+mod words;
 mod written;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -57,7 +59,11 @@ use crate::report::escaped;
 /// Runs the command line and returns the exit code.
 #[must_use]
 pub fn main() -> ExitCode {
-    let exit = match Cli::try_parse() {
+    let line = match exec::dashes::inserted(std::env::args_os().collect()) {
+        Ok(line) => line,
+        Err(why) => return console::refuse(Fault::Input, &why).into(),
+    };
+    let exit = match Cli::try_parse_from(line) {
         // A panic is a bug and has its own exit code; the run's journal and the transactions on the hosts survive it.
         // Nothing that the command used is looked at afterwards.
         Ok(cli) => catch_unwind(AssertUnwindSafe(|| dispatch(cli.command))).unwrap_or(Fault::Bug.into()),
@@ -69,6 +75,11 @@ pub fn main() -> ExitCode {
 fn dispatch(mut command: Command) -> Exit {
     if let Some(Err(exit)) = command.connection().map(settings::apply) {
         return exit;
+    }
+    if let Command::Run(arguments) = &command
+        && let Some(name) = &arguments.job
+    {
+        arguments.connection.vault.vault.advise(job::vault_advice(name));
     }
     match command {
         Command::Run(arguments) => run::run(&arguments),
@@ -91,7 +102,7 @@ fn dispatch(mut command: Command) -> Exit {
             playbooks::run(command.as_ref().map(|Playbooks::Show { name }| name.as_str()))
         }
         Command::Man { folder } => man::run(&folder),
-        Command::Completions { shell } => completions::run(shell),
+        Command::Completions(arguments) => completions::run(&arguments),
     }
 }
 
@@ -104,9 +115,7 @@ fn usage(error: &clap::Error) -> Exit {
             console::say(&text);
             let argument = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
             if error.kind() == ErrorKind::UnknownArgument && matches!(argument.as_str(), "-m" | "-a") {
-                console::say(
-                    "exec runs a command: `quorate exec PATTERN -i INVENTORY -- COMMAND`. Modules are used in playbooks; for ping, there is `quorate run ping`.",
-                );
+                console::say("To call one module, use `quorate exec PATTERN -m MODULE -a ARGUMENTS`.");
             }
             if error.kind() == ErrorKind::UnknownArgument && argument.contains("pass") {
                 console::say(

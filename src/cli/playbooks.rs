@@ -49,7 +49,7 @@ pub(super) fn meant(path: &Path) -> Option<String> {
     let stem = path.file_stem()?.to_str()?;
     let near = nearest(stem, SHIPPED.iter().map(|shipped| shipped.name))?;
     Some(if near == stem {
-        format!("`{near}` without a folder is the playbook that comes with quorate")
+        format!("for the playbook that comes with quorate, write `{near}` without a folder")
     } else {
         format!("did you mean `{near}`, which comes with quorate?")
     })

@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 use super::answers::{self, Answer};
 use super::arguments::{Cluster, Receipts};
 use super::exit::Exit;
+use super::notes::{Finding, Notes};
 use crate::events::Fault;
 use crate::report::escaped_line;
 
@@ -85,65 +86,81 @@ fn standing(receipt: &Value) -> String {
 
 fn as_text(rows: &[Row], wanted: Option<&str>) -> String {
     let runs = runs(rows);
-    let silent: Vec<&str> = rows.iter().filter(|(_, told)| told.is_err()).map(|(host, _)| host.as_str()).collect();
-    let Some(run) = wanted.or(runs.last().copied()) else {
-        let unknown = if silent.is_empty() { String::new() } else { format!("; unknown: {}", silent.join(", ")) };
-        return escaped_line(&format!("no run has left a receipt or a lock on these hosts{unknown}")) + "\n";
+    let mut notes = Notes::default();
+    for (host, told) in rows {
+        if let Err(why) = told {
+            notes.add(host, Finding::NotAsked, why);
+        }
+    }
+    // Nothing is known about the other hosts.
+    let hosts = match rows.iter().filter(|(_, told)| told.is_ok()).count() {
+        0 => return notes.text(),
+        answered if answered < rows.len() => "the hosts that answered",
+        _ => "these hosts",
     };
+    let Some(run) = wanted.or(runs.last().copied()) else {
+        return format!("{}no run has left a receipt or a lock on {hosts}\n", notes.text());
+    };
+    let mut text = format!("run {}, according to its hosts:\n{}", escaped_line(run), notes.below(&as_table(rows, run)));
+    // The runs' IDs come from the hosts too.
+    let mut add = |line: &str| text.push_str(&(escaped_line(line) + "\n"));
+    if !runs.contains(run) {
+        add(&format!("run {run} has left no receipt and holds no lock on {hosts}"));
+    }
+    let others: Vec<&str> = runs.iter().copied().filter(|other| *other != run).collect();
+    if !others.is_empty() {
+        add(&format!("other runs: {}", others.join(", ")));
+    }
+    add(&format!("next: {}", next_step(rows, run)));
+    text
+}
+
+fn of_run<'r>(row: &'r Row, run: &str) -> Vec<&'r Value> {
+    receipts(row).iter().filter(|receipt| text(receipt, "run") == run).collect()
+}
+
+fn as_table(rows: &[Row], run: &str) -> String {
     let mut table = Table::new();
     table.load_preset(presets::NOTHING).set_header(["host", "began", "ended", "transaction", "now", "detail"]);
-    let (mut at_work, mut all_done) = (false, true);
     for row in rows {
         let (host, told) = row;
         let line = |cells: [&str; 5]| std::iter::once(host.as_str()).chain(cells).map(escaped_line).collect::<Vec<_>>();
-        let of_run: Vec<&Value> = receipts(row).iter().filter(|receipt| text(receipt, "run") == run).collect();
-        match (told, of_run.is_empty()) {
-            (Err(why), _) => {
-                all_done = false;
-                table.add_row(line(["", "", "unknown", "", why]));
-            }
-            (_, true) => {
-                all_done = false;
-                table.add_row(line(["", "", "untouched", "", ""]));
-            }
-            _ => {
-                for receipt in of_run {
-                    let state = text(receipt, "state");
-                    at_work |= state == "at work";
-                    all_done &= state == DONE;
-                    let (began, ended) = (text(receipt, "began"), text(receipt, "ended"));
-                    table.add_row(line([began, ended, state, &standing(receipt), text(receipt, "detail")]));
-                }
-            }
+        let receipts = of_run(row, run);
+        if receipts.is_empty() {
+            table.add_row(line(["", "", if told.is_ok() { "untouched" } else { "unknown" }, "", ""]));
+        }
+        for receipt in receipts {
+            let (began, ended) = (text(receipt, "began"), text(receipt, "ended"));
+            table.add_row(line([began, ended, text(receipt, "state"), &standing(receipt), text(receipt, "detail")]));
         }
     }
-    let table: String = table.lines().map(|line| line.trim_end().to_owned() + "\n").collect();
-    let others: Vec<&str> = runs.iter().copied().filter(|other| *other != run).collect();
-    let others = others.join(", ");
-    let others = if others.is_empty() { others } else { format!("other runs: {}\n", escaped_line(&others)) };
-    let holders: BTreeSet<&str> = holders(rows).collect();
-    let holders: Vec<&str> = holders.into_iter().collect();
-    let next = match (at_work, holders.as_slice()) {
-        (true, _) => "wait until the transaction has ended, then check again".to_owned(),
-        (_, []) if all_done => {
-            "nothing is unfinished; `quorate etcd status` shows the members and their versions".to_owned()
-        }
-        (_, []) => "these hosts are not locked; run the playbook again: finished steps are not repeated".to_owned(),
-        (_, held) => format!(
-            "on the machine of the run: `quorate resume`; if that machine is lost for good: `quorate lock break -i INVENTORY --run {} --reason WHY`, then run the playbook again: \
-             finished steps are not repeated",
-            held.join(", then ")
-        ),
-    };
-    let unknown = if runs.contains(run) {
-        String::new()
-    } else {
-        let but = if silent.is_empty() { String::new() } else { format!(" (unknown: {})", silent.join(", ")) };
-        escaped_line(&format!("no host knows run {run}{but}: it has left no receipt and holds no lock here")) + "\n"
-    };
-    // The runs' IDs come from the hosts too.
-    let (run, next) = (escaped_line(run), escaped_line(&next));
-    format!("run {run}, according to its hosts:\n{table}{unknown}{others}next: {next}\n")
+    table.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
+}
+
+fn next_step(rows: &[Row], run: &str) -> String {
+    let states = || rows.iter().flat_map(|row| of_run(row, run)).map(|receipt| text(receipt, "state"));
+    if states().any(|state| state == "at work") {
+        return "wait until the transaction has ended, then check again".to_owned();
+    }
+    let holders: Vec<&str> = holders(rows).collect::<BTreeSet<_>>().into_iter().collect();
+    let again = "run the playbook again: finished steps are not repeated";
+    if let Some(newest) = holders.last() {
+        return format!(
+            "`quorate resume {newest}` on the machine of that run; if that machine is lost for good, \
+             `quorate lock break -i INVENTORY --run {} --reason WHY`, then {again}",
+            holders.join(", then ")
+        );
+    }
+    if rows.iter().any(|(_, told)| told.is_err()) {
+        return "check again when all hosts can be asked: the others may have a lock or an unfinished transaction"
+            .to_owned();
+    }
+    if rows.iter().all(|row| !of_run(row, run).is_empty()) && states().all(|state| state == DONE) {
+        return "nothing is unfinished; `quorate etcd status` shows the members and their versions".to_owned();
+    }
+    format!(
+        "these hosts are not locked; `quorate resume {run}` on the machine of that run; if that machine is lost, {again}"
+    )
 }
 
 #[cfg(test)]
@@ -173,7 +190,8 @@ mod tests {
             "/a: old, /b: new",
             "untouched",
             "unknown",
-            "not reached",
+            "\nn4 could not be asked: not reached\n",
+            "next: `quorate resume 01B` on the machine of that run",
             "other runs: 01A",
             "quorate lock break -i INVENTORY --run 01B --reason WHY",
         ] {
@@ -181,9 +199,12 @@ mod tests {
         }
         assert!(!told.contains('\u{1b}'));
         assert!(as_text(&rows, Some("01A")).contains("run 01A"));
-        assert!(!as_text(&rows, Some("01A")).contains("no host knows"));
+        assert!(!as_text(&rows, Some("01A")).contains("has left no receipt"));
         let unknown = as_text(&rows, Some("01C"));
-        assert!(unknown.contains("no host knows run 01C (unknown: n4): "), "{unknown}");
+        assert!(
+            unknown.contains("run 01C has left no receipt and holds no lock on the hosts that answered"),
+            "{unknown}"
+        );
         assert!(unknown.contains("other runs: 01A, 01B"), "{unknown}");
         rows[0] = row("n1", json!("01B"), json!([{ "run": "01B", "state": "at work", "files": {} }]));
         assert!(as_text(&rows, None).contains("next: wait"), "{rows:?}");
@@ -191,6 +212,18 @@ mod tests {
         rows[0] = row("n1", Value::Null, json!([done]));
         assert!(as_text(&rows, None).contains("next: nothing is unfinished"), "{rows:?}");
         assert!(as_text(&[row("n1", Value::Null, json!([]))], None).contains("no run has left"));
-        assert!(as_text(&[("n1".to_owned(), Err(String::new()))], None).contains("unknown: n1"));
+    }
+
+    #[test]
+    fn nothing_is_concluded_about_hosts_that_did_not_answer() {
+        let silent = |host: &str| (host.to_owned(), Err(format!("{host}: not reached")));
+        for run in [None, Some("01A")] {
+            assert_eq!(as_text(&[silent("n1"), silent("n2")], run), "n1, n2 could not be asked: not reached\n");
+        }
+        let empty = as_text(&[row("n1", Value::Null, json!([])), silent("n2")], None);
+        assert!(empty.starts_with("n2 could not be asked") && empty.ends_with("the hosts that answered\n"), "{empty}");
+        let done = row("n1", Value::Null, json!([{ "run": "01A", "state": "done" }]));
+        let told = as_text(&[done, silent("n2")], None);
+        assert!(told.contains("next: check again") && !told.contains("not locked"), "{told}");
     }
 }

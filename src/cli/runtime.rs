@@ -93,7 +93,7 @@ fn operator(state: &StateDir) -> Operator {
     let machine = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let state = state.clone();
     Operator {
-        user: user.unwrap_or_else(|| "somebody".to_owned()),
+        user: user.unwrap_or_else(|| "unknown".to_owned()),
         machine: machine.trim().to_owned(),
         since: jiff::Timestamp::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string(),
         // The journal of a run is locked as long as its process lives.

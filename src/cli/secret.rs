@@ -49,7 +49,7 @@ pub(super) fn from_file(path: &Path) -> Result<SecretString, String> {
         return Err(format!("{shown}: not a regular file"));
     }
     if meta.uid() != ourselves {
-        return Err(format!("{shown}: owned by user {}, expected {ourselves}, the current user", meta.uid()));
+        return Err(format!("{shown}: owned by user {}, but must be owned by you (user {ourselves})", meta.uid()));
     }
     if meta.mode() & 0o077 != 0 {
         return Err(format!(

@@ -1,7 +1,6 @@
 //! `quorate status`: shows all guarded clusters of an inventory in one table.
 
 use comfy_table::{Table, presets};
-use indexmap::IndexSet;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -9,14 +8,30 @@ use super::answers::{self, Asked};
 use super::arguments::AnyCluster;
 use super::console;
 use super::exit::Exit;
+use super::notes::{Finding, Notes};
 use crate::events::Fault;
-use crate::inventory::Source;
 use crate::report::{escaped, escaped_line};
 
-/// Reasons with more characters are printed below the table.
-const LONGEST: usize = 70;
+/// A reason for or against a stop with more characters is printed below the table.
+const LONGEST: usize = 56;
 
-/// A cluster, as `guard_status` returns it.
+/// What `guard_status` returns.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+struct Found {
+    clusters: Vec<Cluster>,
+    unasked_hosts: Vec<UnaskedHost>,
+    doubts: Vec<String>,
+}
+
+/// A host that could not be searched for members.
+#[derive(Clone, Debug, Deserialize)]
+struct UnaskedHost {
+    host: String,
+    fault: Fault,
+    why: String,
+}
+
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 struct Cluster {
@@ -41,7 +56,65 @@ struct Member {
     gate_stays: u64,
 }
 
+impl Member {
+    /// Whether the guard refuses this member's stop because it has seen that the other one is down.
+    fn says_is_down(&self, other: &Self) -> bool {
+        other.note.is_some() && self.why.starts_with(&format!("{} is down: ", other.host))
+    }
+}
+
+impl Found {
+    /// Returns the answer of the host that asked for all. If there is none, no host counts as asked.
+    fn of(asked: &Asked) -> Self {
+        let found = asked.answers.iter().find_map(|answer| Self::deserialize(answer.good()?).ok());
+        found.unwrap_or_else(|| {
+            let unasked = asked.answers.iter().map(|answer| UnaskedHost {
+                host: answer.host.clone(),
+                fault: Fault::Unreachable,
+                why: answer.why_not().to_owned(),
+            });
+            Self { unasked_hosts: unasked.collect(), ..Self::default() }
+        })
+    }
+
+    /// Returns the fault that decides the exit code. A host key that is not trusted must be investigated first.
+    fn fault(&self) -> Option<Fault> {
+        if self.unasked_hosts.iter().any(|unasked| unasked.fault == Fault::HostKey) {
+            return Some(Fault::HostKey);
+        }
+        let of_hosts = match self.unasked_hosts.as_slice() {
+            [] => self.clusters.is_empty().then_some(Fault::Refused),
+            _ => Some(Fault::Unreachable),
+        };
+        self.clusters.iter().filter_map(Cluster::fault).chain(of_hosts).reduce(Fault::gravest)
+    }
+
+    fn members(&self) -> impl Iterator<Item = &Member> {
+        self.clusters.iter().flat_map(|cluster| &cluster.members)
+    }
+
+    /// Returns the notes about the hosts that could not be asked.
+    fn unasked(&self) -> Notes {
+        let mut notes = Notes::default();
+        for UnaskedHost { host, why, .. } in &self.unasked_hosts {
+            notes.add(host, Finding::NotAsked, why);
+        }
+        notes
+    }
+}
+
 impl Cluster {
+    /// Returns why a member may stop or not, without repeating why a member is not healthy.
+    fn why(&self, member: &Member) -> String {
+        let is_quoted = |other: &&Member| {
+            member.says_is_down(other) || other.note.as_ref().is_some_and(|note| member.why.contains(note))
+        };
+        match self.members.iter().find(is_quoted) {
+            Some(other) if !member.may_stop => format!("{} must be healthy first", other.host),
+            _ => member.why.clone(),
+        }
+    }
+
     /// The fault of the cluster, if it has one.
     fn fault(&self) -> Option<Fault> {
         let healthy = self.members.iter().filter(|member| member.healthy == Some(true)).count();
@@ -61,9 +134,7 @@ impl Cluster {
 pub(super) fn run(arguments: &AnyCluster) -> Exit {
     let AnyCluster { group, connection, output } = arguments;
     let task = json!({ "guard_status": {}, "run_once": true });
-    let play = json!([{ "hosts": group, "gather_facts": false, "become": true, "tasks": [task] }]);
-    let play = Source::new("<command line>", play.to_string());
-    let asked = answers::asked(&play, "status", connection, output, Ok);
+    let asked = answers::asked(&answers::as_root(group, &task), "status", connection, output, Ok);
     asked.map_or_else(
         |exit| exit,
         |mut asked| {
@@ -77,26 +148,26 @@ pub(super) fn run(arguments: &AnyCluster) -> Exit {
 }
 
 fn show(asked: &Asked, json: bool) -> Exit {
-    let results = asked.answers.iter().filter_map(|answer| answer.good()?.get("clusters"));
-    let clusters: Vec<Cluster> = results.filter_map(|found| Vec::deserialize(found).ok()).next().unwrap_or_default();
-    let text = if json { as_json(&clusters) } else { as_table(&clusters) };
+    let found = Found::of(asked);
+    let text = if json { as_json(&found.clusters) } else { as_text(&found) };
     asked.answer(&text, || {
-        if clusters.is_empty() {
-            console::say(
-                "no guarded cluster was found\n  help: name the guards in the inventory, such as `quorate_guards: [galera]`; `quorate guards` lists them",
-            );
-            return Fault::Refused.into();
+        if json && !found.unasked_hosts.is_empty() {
+            console::say(&found.unasked().text());
         }
-        let doubts = asked.answers.iter().find_map(|answer| answer.good()?.get("doubts")?.as_array());
-        for doubt in doubts.into_iter().flatten().filter_map(Value::as_str) {
+        for doubt in &found.doubts {
             console::say(&format!("warning: {}", escaped(doubt)));
         }
-        for cluster in &clusters {
+        for cluster in &found.clusters {
             if let Some(problem) = &cluster.problem {
                 console::say(&format!("error: {}: {}", escaped_line(&cluster.name), escaped(problem)));
             }
         }
-        clusters.iter().filter_map(Cluster::fault).reduce(Fault::gravest).map_or(Exit::DONE, Exit::from)
+        if found.clusters.is_empty() && found.unasked_hosts.is_empty() {
+            console::say(
+                "no guarded cluster was found\n  help: name the guards in the inventory, such as `quorate_guards: [galera]`; `quorate guards` lists them",
+            );
+        }
+        found.fault().map_or(Exit::DONE, Exit::from)
     })
 }
 
@@ -121,44 +192,67 @@ fn as_json(clusters: &[Cluster]) -> String {
     answers::json_lines(rows.collect::<Vec<Value>>())
 }
 
-fn as_table(clusters: &[Cluster]) -> String {
-    if clusters.iter().all(|cluster| cluster.members.is_empty()) {
+/// Returns the table, and below it what is wrong.
+fn as_text(found: &Found) -> String {
+    let mut notes = found.unasked();
+    let is_asked = |member: &&Member| found.unasked_hosts.iter().all(|unasked| unasked.host != member.host);
+    for member in found.members().filter(is_asked) {
+        let Some(note) = &member.note else { continue };
+        match member.healthy {
+            Some(_) if found.members().any(|other| other.says_is_down(member)) => {
+                notes.add(&member.host, Finding::Down, note);
+            }
+            Some(_) => notes.add(&member.host, Finding::NotHealthy, note),
+            None => notes.add(&member.host, Finding::HealthUnknown, note),
+        }
+    }
+    let table = as_table(found, &mut notes);
+    notes.below(&table) + &found.members().filter_map(of_gate).map(|line| line + "\n").collect::<String>()
+}
+
+/// Returns the table, and adds the reasons that are too long for it to the notes.
+fn as_table(found: &Found, notes: &mut Notes) -> String {
+    if found.members().next().is_none() {
         return String::new();
     }
     let mut table = Table::new();
     table.load_preset(presets::NOTHING);
-    let has_leaders = clusters.iter().flat_map(|cluster| &cluster.members).any(|member| member.leader.is_some());
+    let has_leaders = found.members().any(|member| member.leader.is_some());
     let mut header = vec!["cluster", "host", "unit", "health", "may stop now"];
     if has_leaders {
         header.insert(3, "role");
     }
     table.set_header(header);
-    let mut notes = IndexSet::new();
-    let mut short = |text: &str| match text.chars().count() {
-        ..=LONGEST => text.to_owned(),
-        _ => format!("see [{}]", notes.insert_full(escaped_line(&text.replace('\n', "; "))).0 + 1),
-    };
-    for (cluster, member) in clusters.iter().flat_map(|cluster| cluster.members.iter().map(move |one| (cluster, one))) {
-        let health = match member.healthy {
-            Some(true) => "healthy",
-            Some(false) => "unhealthy",
-            None => "unknown",
-        };
-        let note = member.note.as_deref().map_or_else(String::new, |note| format!(": {}", short(note)));
-        let role = match member.leader {
-            Some(true) => "leader",
-            Some(false) => "follower",
-            None => "",
-        };
-        let may = format!("{}: {}", if member.may_stop { "yes" } else { "no" }, short(&member.why));
-        let (health, mut cells) = (format!("{health}{note}"), vec![&*cluster.name, &*member.host, &*member.unit]);
-        cells.extend(has_leaders.then_some(role));
-        cells.extend([health.as_str(), may.as_str()]);
-        table.add_row(cells.into_iter().map(|cell| escaped_line(&cell.replace('\n', "; "))));
+    for cluster in &found.clusters {
+        for member in &cluster.members {
+            let health = match member.healthy {
+                Some(true) => "healthy",
+                Some(false) => "unhealthy",
+                None => "unknown",
+            };
+            let role = match member.leader {
+                Some(true) => "leader",
+                Some(false) => "follower",
+                None => "",
+            };
+            let may_stop = may_stop(member, &cluster.why(member), notes);
+            let mut cells = vec![&*cluster.name, &*member.host, &*member.unit];
+            cells.extend(has_leaders.then_some(role));
+            cells.extend([health, &may_stop]);
+            table.add_row(cells.into_iter().map(escaped_line));
+        }
     }
-    let gates = clusters.iter().flat_map(|cluster| &cluster.members).filter_map(of_gate);
-    let notes = notes.iter().zip(1..).map(|(note, number)| format!("[{number}] {note}"));
-    table.lines().chain(notes).chain(gates).map(|line| line.trim_end().to_owned() + "\n").collect()
+    table.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
+}
+
+/// Returns the cell that says whether the member may stop. A long reason becomes a note.
+fn may_stop(member: &Member, why: &str, notes: &mut Notes) -> String {
+    let (answer, finding) = if member.may_stop { ("yes", Finding::MayStop) } else { ("no", Finding::MayNotStop) };
+    if why.chars().count() <= LONGEST && !why.contains('\n') {
+        return format!("{answer}: {why}");
+    }
+    notes.add(&member.host, finding, why);
+    answer.to_owned()
 }
 
 /// Returns a line about the member's gate, if something waits there or is still to come.
@@ -170,7 +264,7 @@ fn of_gate(member: &Member) -> Option<String> {
         ),
         0 => return None,
         minutes => format!(
-            "the gate of {unit} stays for {minutes} min, for what a run has left; until then, a stop by hand waits for its turn"
+            "the gate of {unit} stays for {minutes} min, because a run left a stop for later; until then, a stop by hand also waits for its turn"
         ),
     };
     Some(escaped_line(&format!("{host}: {text}")))
@@ -196,10 +290,44 @@ mod tests {
     }
 
     #[test]
+    fn a_host_that_could_not_be_asked_may_have_a_member() {
+        let fault = |clusters: &[&str], faults: &[Fault]| {
+            let unasked = |fault: &Fault| UnaskedHost { host: String::new(), fault: *fault, why: String::new() };
+            let clusters = clusters.iter().map(|states| cluster(states)).collect();
+            Found { clusters, unasked_hosts: faults.iter().map(unasked).collect(), doubts: Vec::new() }.fault()
+        };
+        assert_eq!(fault(&[], &[]), Some(Fault::Refused));
+        assert_eq!(fault(&["hhh"], &[]), None);
+        assert_eq!(fault(&[], &[Fault::Unreachable]), Some(Fault::Unreachable));
+        assert_eq!(fault(&["hhh"], &[Fault::Failed]), Some(Fault::Unreachable));
+        assert_eq!(fault(&["hhu"], &[Fault::Unreachable]), Some(Fault::MemberDown));
+        assert_eq!(fault(&["hhu"], &[Fault::Unreachable, Fault::HostKey]), Some(Fault::HostKey));
+    }
+
+    #[test]
+    fn the_reason_why_a_member_is_down_is_given_once_below_a_narrow_table() {
+        let reason = "n1 cannot connect to 192.0.2.13:2379: connection refused";
+        let mut one = cluster("hhs");
+        for (member, host) in one.members.iter_mut().zip(["n1", "n2", "n3"]) {
+            member.host = host.to_owned();
+            member.why = format!("n3 is down: {reason}; n3 must serve before another member stops");
+        }
+        one.members[2].note = Some(reason.to_owned());
+        one.members[2].why = "a long reason ".repeat(10);
+        let text = as_text(&Found { clusters: vec![one], ..Found::default() });
+        let (table, notes) = text.split_once("\n\n").unwrap();
+        assert!(table.lines().all(|line| line.len() < 80), "{text}");
+        assert_eq!(table.matches("no: n3 must be healthy first").count(), 2, "{text}");
+        assert!(notes.starts_with(&format!("n3 is down: {reason}\nn3 may not stop: a long")), "{text}");
+        assert_eq!(text.matches("connection refused").count(), 1, "{text}");
+    }
+
+    #[test]
     fn answers_of_members_do_not_break_the_table() {
         let mut one = cluster("s");
         one.members[0].note = Some("\u{1b}[2Jx\nsecond line".to_owned());
-        let table = as_table(&[one]);
-        assert!(table.lines().count() == 2 && !table.contains('\u{1b}'), "{table}");
+        one.members[0].unit = "\u{1b}[2Jx\nsecond line".to_owned();
+        let text = as_text(&Found { clusters: vec![one], ..Found::default() });
+        assert!(text.split("\n\n").next().unwrap().lines().count() == 2 && !text.contains('\u{1b}'), "{text}");
     }
 }

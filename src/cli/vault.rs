@@ -145,7 +145,7 @@ fn encrypt(arguments: &Encrypt) -> Result<Exit, Exit> {
 /// Encrypts the contents of a file that is not encrypted yet.
 fn sealed(path: &Path, bytes: &[u8], key: &VaultKey, id: &str) -> Result<Zeroizing<Vec<u8>>, String> {
     if is_encrypted(bytes) {
-        return Err(format!("{}: encrypted already", files::shown(path)));
+        return Err(format!("{}: already encrypted", files::shown(path)));
     }
     let text = key.encrypt(bytes, id).map_err(|error| format!("{}: {error}", files::shown(path)))?;
     Ok(Zeroizing::new(text.into_bytes()))
@@ -252,11 +252,11 @@ fn unedited(path: &Path, error: EditError) -> Exit {
 fn create(arguments: &Create) -> Result<Exit, Exit> {
     let path = &arguments.file;
     if path.exists() {
-        return Err(wrong(format!("{}: exists already; use `quorate vault edit`", path.display())));
+        return Err(wrong(format!("{}: already exists; use `quorate vault edit`", path.display())));
     }
     if !arguments.skip_tty_check && !stdout().is_terminal() {
         return Err(wrong(
-            "standard output is not a terminal, so no editor is started; use --skip-tty-check if it needs none",
+            "cannot start the editor: standard output is not a terminal; use --skip-tty-check if your editor needs no terminal",
         ));
     }
     let given = Given::new(&arguments.vault, true)?;

@@ -22,14 +22,18 @@ pub(super) enum Others {
     AsUsual,
 }
 
-/// Writes a file for other programs, which see it complete at once; `-` is standard output. What is no ordinary file, such as a pipe, is written to
-/// directly.
+/// Writes a file for other programs, which see it complete at once; `-` is standard output. A missing folder is made. A pipe or a device is
+/// written to directly.
 pub(super) fn file(path: &Path, text: &str) -> Exit {
     if path == Path::new("-") {
         return console::answer(text);
     }
     let is_special = path.metadata().is_ok_and(|known| !known.is_file());
-    let written = if is_special { fs::write(path, text) } else { replace(path, text.as_bytes(), Others::AsUsual) };
+    let written = if is_special {
+        fs::write(path, text)
+    } else {
+        path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| replace(path, text.as_bytes(), Others::AsUsual))
+    };
     match written {
         Ok(()) => Exit::DONE,
         Err(error) => console::refuse(Fault::Disk, &format!("{} was not written: {error}", path.display())),
@@ -43,6 +47,9 @@ pub(super) fn beside(path: &Path) -> io::Result<(NamedTempFile, PathBuf, PathBuf
         Some(folder) if !folder.as_os_str().is_empty() => folder.to_path_buf(),
         _ => PathBuf::from("."),
     };
+    if !folder.try_exists()? {
+        return Err(io::Error::new(io::ErrorKind::NotFound, format!("there is no folder {}", folder.display())));
+    }
     Ok((Builder::new().prefix(".quorate-").tempfile_in(&folder)?, path, folder))
 }
 

@@ -100,7 +100,7 @@ fn timers_back_up_and_restart_a_cluster_and_wrong_jobs_are_refused_with_their_li
         "bastion",
         "chmod 755 /usr/bin/quorate /etc/quorate/jobs/*; runuser -u nobody -- env HOME=/tmp quorate job list --json",
     );
-    assert!(seen.contains("not readable for you") && !seen.contains("never ran"), "{seen}");
+    assert!(seen.contains("you may not read the runs of its user") && !seen.contains("never ran"), "{seen}");
 
     said(lab, "bastion", "sed -i 's/etcd-backup/etcd-bakcup/' /etc/quorate/jobs/backup.toml");
     let refused = said(
@@ -110,5 +110,7 @@ fn timers_back_up_and_restart_a_cluster_and_wrong_jobs_are_refused_with_their_li
     );
     assert_eq!(refused.matches("/etc/quorate/jobs/backup.toml:3:12").count(), 2, "{refused}");
     assert!(refused.contains("did you mean `etcd-backup`") && refused.contains("\n5\n"), "{refused}");
-    said(lab, "bastion", "for job in backup restart variables; do quorate job disable $job; done");
+    // A job that is not enabled can be disabled too.
+    said(lab, "bastion", "for job in backup restart variables backup; do quorate job disable $job || exit; done");
+    assert_eq!(said(lab, "bastion", "find /etc/systemd/system -name 'quorate@*'").trim(), "");
 }

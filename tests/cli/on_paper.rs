@@ -10,7 +10,7 @@ fn a_restart_of_all_members_at_once_is_refused_with_a_caret_before_any_host_is_c
         let output = quorate.run(&[&["run", "p.yml", "-i", "h1,h2,h3,"], check].concat());
         let text = stderr(&output);
         assert_eq!(code(&output), 5, "{}{text}", stdout(&output));
-        assert!(text.contains("error: `etcd_restart` in a play without `rolling:`"), "{text}");
+        assert!(text.contains("error: `etcd_restart` is not allowed in a play without `rolling:`"), "{text}");
         assert!(text.contains("--> p.yml:4:7") && text.contains("4 |       etcd_restart: {}\n"), "{text}");
         assert!(text.contains("|       ^^^^^^^^^^^^"), "{text}");
         assert!(text.contains("add `rolling: {guard: etcd}` to the play"), "{text}");
@@ -28,7 +28,7 @@ fn a_handler_that_restarts_a_member_is_refused_in_a_play_without_turns() {
     let output = quorate.run(&["run", "p.yml", "-i", "h1,h2,h3,"]);
     let text = stderr(&output);
     assert!(code(&output) == 5 && text.contains("--> p.yml:7:7"), "{text}");
-    assert!(text.contains("`etcd_restart` in a play without `rolling:`"), "{text}");
+    assert!(text.contains("`etcd_restart` is not allowed in a play without `rolling:`"), "{text}");
 }
 
 #[test]

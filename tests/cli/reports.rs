@@ -45,9 +45,11 @@ fn files_are_written_whole_and_without_secrets() {
     assert!(page.contains("+a &lt;b&gt;") && page.ends_with("</html>\n"), "{page}");
     assert!(junit.contains("failures=\"1\"") && junit.ends_with("</testsuites>\n"), "{junit}");
     assert!(!page.contains("hunter2") && !junit.contains("hunter2"));
-    let refused = quorate.run(&["report", "last", "--html", "no/such/folder.html"]);
+    assert_eq!(code(&quorate.run(&["report", "last", "--html", "new/folder/run.html"])), 0);
+    assert_eq!(read(&quorate, "new/folder/run.html"), page);
+    let refused = quorate.run(&["report", "last", "--html", "run.xml/run.html"]);
     assert_eq!(code(&refused), 7, "{}", stderr(&refused));
-    assert!(stderr(&refused).contains("no/such/folder.html was not written"), "{}", stderr(&refused));
+    assert!(stderr(&refused).contains("run.xml/run.html was not written"), "{}", stderr(&refused));
 }
 
 #[test]

@@ -39,7 +39,7 @@ fn every_vault_command_shows_an_example() {
         let help = quorate.done(&["vault", command, "--help"]);
         assert!(help.contains("Example") && help.contains("-J, --ask-vault-pass"), "{command}: {help}");
     }
-    assert!(quorate.done(&["completions", "bash"]).contains("encrypt_string"));
+    assert!(quorate.done(&["completions", "fish", "--typed=quorate vault encrypt_"]).contains("encrypt_string"));
 }
 
 #[test]
@@ -72,13 +72,13 @@ fn files_are_changed_all_or_none_and_the_reason_is_given() {
     quorate.file("plain", "text\n");
     assert_eq!(code(&quorate.vault(&["encrypt", "secret.yml"])), 0);
     for (line, part) in [
-        (&["encrypt", "plain", "secret.yml"][..], "secret.yml: encrypted already"),
+        (&["encrypt", "plain", "secret.yml"][..], "secret.yml: already encrypted"),
         (&["decrypt", "secret.yml", "plain"], "plain: not encrypted with Ansible Vault"),
         (&["rekey", "secret.yml", "none", "--new-vault-password-file", "pass"], "none: No such file"),
         (&["encrypt", "plain", "secret.yml", "--output", "x"], "--output takes one file at most"),
         (&["encrypt", "plain", "--vault-id", "a@pass"], "choose one with --encrypt-vault-id: a, default"),
         (&["encrypt", "plain", "--encrypt-vault-id", "b"], "no password was given for the vault ID `b`"),
-        (&["create", "plain"], "plain: exists already"),
+        (&["create", "plain"], "plain: already exists"),
         (&["encrypt", "plain", "--vault-id", "a;b@pass"], "may not contain `;`"),
     ] {
         let output = quorate.vault(line);
@@ -142,7 +142,7 @@ fn the_editor_gets_a_private_copy_and_only_changes_are_written() {
     assert!(lines[2].ends_with("/secret.yml") && !fs::exists(lines[2]).unwrap(), "{note}");
 
     let failed = edited(&["edit", "secret.yml"], "false");
-    assert!(code(&failed) == 5 && stderr(&failed).contains("the editor `false` has failed"), "{}", stderr(&failed));
+    assert!(code(&failed) == 5 && stderr(&failed).contains("the editor `false` failed"), "{}", stderr(&failed));
     let no_terminal = edited(&["create", "sub/new.yml"], "true");
     assert!(code(&no_terminal) == 5 && stderr(&no_terminal).contains("--skip-tty-check"), "{}", stderr(&no_terminal));
     assert_eq!(code(&edited(&["create", "sub/new.yml", "--skip-tty-check"], "cp pass")), 0);

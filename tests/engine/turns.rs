@@ -56,7 +56,11 @@ fn modules_that_stop_a_member_need_a_rolling_play() {
                 assert_eq!(problems.len(), 1, "{playbook}");
                 let problem = &problems[0];
                 let help = problem.help.as_deref().unwrap();
-                assert_eq!(problem.message, format!("`{}` in a play without `rolling:`", name_of(task)), "{playbook}");
+                assert_eq!(
+                    problem.message,
+                    format!("`{}` is not allowed in a play without `rolling:`", name_of(task)),
+                    "{playbook}"
+                );
                 assert!(help.contains("`rolling: {guard: etcd}`"), "{help}");
                 assert_eq!(help.contains("`phase: check`"), task.starts_with("etcd_restart"), "{help}");
                 let place = &problem.place;

@@ -45,20 +45,20 @@ pub(in crate::cli) struct Connection {
     /// SSH key to log in with.
     #[arg(long, value_name = "FILE", visible_alias = "key-file")]
     pub(in crate::cli) private_key: Option<PathBuf>,
-    /// Jump hosts, nearest first, separated by commas; replaces ssh_config's ProxyJump. To set fallback routes for when these are unreachable,
-    /// list them in the variable `quorate_fallback_jumps`.
+    /// Jump hosts, nearest first, separated by commas; replaces ssh_config's ProxyJump. Routes to try if these are unreachable
+    /// go into the variable `quorate_fallback_jumps`.
     #[arg(short = 'J', long, value_name = "LIST", value_delimiter = ',')]
     pub(in crate::cli) jump: Vec<String>,
     /// Read this file instead of ~/.ssh/config and /etc/ssh/ssh_config.
     #[arg(short = 'F', long, value_name = "FILE")]
     pub(in crate::cli) ssh_config: Option<PathBuf>,
-    /// Also look up host keys in this file, in addition to those that ssh_config names.
+    /// Look up host keys in this file, as well as in the files that ssh_config names.
     #[arg(long, value_name = "FILE")]
     pub(in crate::cli) known_hosts: Option<PathBuf>,
-    /// Maximum number of seconds to connect and log in to each hop.
+    /// Maximum number of seconds to connect and log in to each host or jump host.
     #[arg(short = 'T', long, value_name = "SECONDS", visible_alias = "timeout", value_parser = clap::value_parser!(u64).range(1..=3600))]
     pub(in crate::cli) ssh_timeout: Option<u64>,
-    /// Python with ansible-core, which runs modules that quorate does not have (default: that of `ansible-playbook` in the PATH).
+    /// Python that has ansible-core, for modules that are not built in (default: the one that `ansible-playbook` in the PATH uses).
     #[arg(long, value_name = "FILE", env = "QUORATE_ANSIBLE_PYTHON")]
     pub(in crate::cli) ansible_python: Option<PathBuf>,
     #[command(flatten)]
@@ -89,10 +89,10 @@ pub(in crate::cli) struct Output {
     /// Folder for the runs' journals (default: $QUORATE_STATE_DIR, else /var/lib/quorate for root, ~/.local/state/quorate for others).
     #[arg(long, value_name = "FOLDER")]
     pub(in crate::cli) state_dir: Option<PathBuf>,
-    /// Number of runs whose journals are kept, however old they are.
+    /// Keep the journals of this many runs, however old they are.
     #[arg(long, value_name = "N", env = "QUORATE_KEEP_RUNS", default_value = "1000", hide_env_values = true)]
     pub(in crate::cli) keep_runs: usize,
-    /// Number of days for which the journals of all runs are kept.
+    /// Keep the journals of all runs for this many days.
     #[arg(long, value_name = "DAYS", env = "QUORATE_KEEP_DAYS", default_value = "90", hide_env_values = true)]
     pub(in crate::cli) keep_days: u32,
 }
@@ -112,15 +112,15 @@ pub(in crate::cli) struct Part {
     /// Accept downtime for a cluster of one or two members, which cannot stay available during a rolling play.
     #[arg(long)]
     pub(in crate::cli) accept_downtime: bool,
-    /// Start no host that would not finish before this time (estimate: 1.5 × the slowest host so far); the run then ends with exit 20. Format:
-    /// 04:00 (the next), "2026-11-28 04:00", or +90m. Replaces the playbook's `until`.
+    /// Start a host only if it can finish before this time: 04:00 (its next occurrence), "2026-11-28 04:00", or +90m. A host is expected to take
+    /// 1.5 times as long as the slowest one so far. If hosts are left, the run ends with exit 20. Replaces the playbook's `until`.
     #[arg(long, value_name = "TIME")]
     pub(in crate::cli) until: Option<Window>,
-    /// Run only between these times of day, such as 02:00-04:00, and start no host that would not finish before the second. Outside this window
+    /// Run only between these times of day, such as 02:00-04:00. A host is started only if it can finish in this window. Outside the window,
     /// the run ends with exit 20 before any host is contacted.
     #[arg(long, value_name = "FROM-TO", conflicts_with = "until", value_parser = window_of_day)]
     pub(in crate::cli) window: Option<String>,
-    /// Rules about etcd releases; of these and quorate's own, the newer apply. Sets the variable `etcd_rules` of the shipped playbooks.
+    /// Use the rules about etcd releases in this file if they are newer than quorate's own. Sets the variable `etcd_rules` of the shipped playbooks.
     #[arg(long, value_name = "FILE")]
     pub(in crate::cli) etcd_rules: Option<PathBuf>,
 }

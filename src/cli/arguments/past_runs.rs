@@ -34,7 +34,7 @@ pub(in crate::cli) struct Report {
     /// Show five lines: what ran, what changed, how long members were down, whether the cluster served, and what to do next.
     #[arg(long, conflicts_with_all = ["format", "verbose"])]
     pub(in crate::cli) short: bool,
-    /// Write a web page that needs no other file; `-` writes it to standard output.
+    /// Write a self-contained web page; `-` writes it to standard output.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["format", "verbose"])]
     pub(in crate::cli) html: Option<PathBuf>,
     /// Write a JUnit report for CI systems; `-` writes it to standard output.

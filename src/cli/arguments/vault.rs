@@ -10,7 +10,7 @@ use crate::inventory::Vault;
 /// Where the passwords of Ansible Vault come from.
 #[derive(Clone, Debug, Default, Args)]
 pub(in crate::cli) struct VaultPasswords {
-    /// Vault password with its ID: dev@FILE, dev@PROGRAM that prints it, or dev@prompt; may be repeated.
+    /// A vault ID and the source of its password: dev@FILE, dev@PROGRAM or dev@prompt; may be repeated.
     #[arg(long, value_name = "ID@SOURCE", value_parser = identity)]
     pub(in crate::cli) vault_id: Vec<String>,
     /// Read the vault password from this file, or from the output of this program; may be repeated.
@@ -73,7 +73,7 @@ pub(in crate::cli) enum VaultCommand {
     /// Encrypt files in place.
     #[command(
         after_help = "Examples:\n  quorate vault encrypt group_vars/all/vault.yml --vault-id prod@~/.vault-prod\n  \
-        quorate vault encrypt - --output token.vault < token\n\nIf one of the files is encrypted already, none is changed."
+        quorate vault encrypt - --output token.vault < token\n\nIf one of the files is already encrypted, none is changed."
     )]
     Encrypt(Encrypt),
     /// Decrypt files in place. Afterwards only their owner can read them.
@@ -86,7 +86,7 @@ pub(in crate::cli) enum VaultCommand {
         --new-vault-password-file new\n\nIf one of the files can't be decrypted, none is changed."
     )]
     Rekey(Rekey),
-    /// Encrypt texts, and print them as values for a variables file.
+    /// Encrypt strings, and print them as values for a variables file.
     #[command(name = "encrypt_string", visible_alias = "encrypt-string")]
     #[command(after_help = "Examples:\n  quorate vault encrypt_string --prompt\n  \
         pass show db | quorate vault encrypt_string --stdin-name db_password >> group_vars/db.yml")]

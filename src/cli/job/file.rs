@@ -40,7 +40,7 @@ struct Written {
 
 /// One text, or a list of them.
 #[derive(Debug, Deserialize)]
-#[serde(untagged, expecting = "expected a text or a list of texts")]
+#[serde(untagged, expecting = "expected a string or a list of strings")]
 enum Words {
     One(String),
     Several(Vec<String>),
@@ -55,7 +55,7 @@ impl Words {
     }
 }
 
-/// A job whose file is in order.
+/// A job whose file is valid.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Job {
     pub(super) name: String,
@@ -74,14 +74,14 @@ pub(super) struct Job {
     pub(super) notify: Option<Vec<String>>,
     /// The unit that systemd starts after a failed run.
     pub(super) on_failure: Option<String>,
-    /// Whether a start that was missed while the machine was off is made up for.
+    /// Whether it runs at the next boot if the machine was off at the scheduled time.
     pub(super) catch_up: bool,
     /// The longest random delay of a start.
     pub(super) delay: Option<String>,
 }
 
 /// Returns the names of the jobs in a folder, sorted.
-pub(super) fn names(folder: &Path) -> std::io::Result<Vec<String>> {
+pub(in crate::cli) fn names(folder: &Path) -> std::io::Result<Vec<String>> {
     let files = std::fs::read_dir(folder)?.flatten().map(|entry| entry.path());
     let is_job = |path: &PathBuf| path.extension().is_some_and(|end| end == "toml") && path.is_file();
     let name = |path: PathBuf| Some(path.file_stem()?.to_str()?.to_owned());
@@ -90,35 +90,62 @@ pub(super) fn names(folder: &Path) -> std::io::Result<Vec<String>> {
     Ok(names)
 }
 
+/// Checks the name of a job, which becomes part of the names of units and of folders.
+pub(super) fn check_name(name: &str) -> Result<(), Vec<Problem>> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
+    if !name.is_empty() && !name.starts_with('.') && name.chars().all(is_allowed) {
+        return Ok(());
+    }
+    Err(vec![at_name(
+        name,
+        "the name of a job may only have letters, digits, `-`, `_` and `.`, and may not begin with `.`".to_owned(),
+    )])
+}
+
+/// Returns how to get a first job into a folder, which may not exist.
+pub(super) fn first_job(folder: &Path) -> String {
+    let shown = folder.display();
+    let make = if folder.is_dir() { String::new() } else { format!("`sudo mkdir -p {shown}`, then ") };
+    format!(
+        "to start with an example: {make}`quorate job example backup | sudo tee {}`",
+        folder.join("backup.toml").display()
+    )
+}
+
+/// Returns a problem with the name on the command line.
+fn at_name(name: &str, why: String) -> Problem {
+    problem(&Source::new("<command line>", name), 0..name.len(), why)
+}
+
+/// Reports that a job has no file.
+fn no_job(folder: &Path, name: &str) -> Problem {
+    let why = if folder.exists() {
+        format!("there is no job `{name}` in {}", folder.display())
+    } else {
+        format!("there is no job `{name}`: the folder {} does not exist", folder.display())
+    };
+    let known = names(folder).unwrap_or_default();
+    at_name(name, why).help(match nearest(name, known.iter().map(String::as_str)) {
+        Some(near) => format!("did you mean `{near}`?"),
+        None if known.is_empty() => first_job(folder),
+        None => format!("the jobs are: {}", known.join(", ")),
+    })
+}
+
 impl Job {
     /// Reads a job.
     ///
     /// # Errors
     /// Everything that is wrong with its file, each with its place, or why there is none.
     pub(super) fn read(folder: &Path, name: &str) -> Result<Self, Vec<Problem>> {
-        let elsewhere = |text: String| {
-            let source = Source::new("<command line>", name);
-            vec![Problem::new(&Place::new(&source, 0, name.len()), text)]
-        };
-        // The name becomes part of the names of units and of folders.
-        if name.is_empty()
-            || name.starts_with('.')
-            || !name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.'))
-        {
-            return Err(elsewhere(
-                "the name of a job has only letters, digits, `-`, `_` and `.`, and does not begin with `.`".to_owned(),
-            ));
-        }
+        check_name(name)?;
         let path = folder.join(format!("{name}.toml"));
-        let size = path.metadata().map(|known| known.len());
-        let text = match size {
-            Ok(size) if size > LARGEST => return Err(elsewhere(format!("{}: larger than 1 MiB", path.display()))),
-            _ => read_text(&path),
-        };
-        let text = text.map_err(|error| {
-            let known = if path.exists() { Vec::new() } else { names(folder).unwrap_or_default() };
-            let near = nearest(name, known.iter().map(String::as_str)).map(|near| format!("; did you mean `{near}`?"));
-            elsewhere(format!("{}: {error}{}", path.display(), near.unwrap_or_default()))
+        if path.metadata().is_ok_and(|about| about.len() > LARGEST) {
+            return Err(vec![at_name(name, format!("{} is larger than 1 MiB", path.display()))]);
+        }
+        let text = read_text(&path).map_err(|error| match error.kind() {
+            std::io::ErrorKind::NotFound => vec![no_job(folder, name)],
+            _ => vec![at_name(name, format!("cannot read {}: {error}", path.display()))],
         })?;
         Self::of(&Source::new(&path, text), name, folder)
     }
@@ -170,8 +197,8 @@ impl Job {
     }
 
     /// Returns the arguments that only do the static checks.
-    pub(super) fn check(&self) -> Vec<String> {
-        let mut words = self.arguments(Vec::new());
+    pub(super) fn check(&self, credentials: Vec<String>) -> Vec<String> {
+        let mut words = self.arguments(credentials);
         words.insert(1, "--syntax-check".to_owned());
         words
     }
@@ -205,7 +232,8 @@ fn missing_files(written: &Written, source: &Arc<Source>, folder: &Path) -> Vec<
         let path = folder.join(word);
         if !word.contains(',') && !path.exists() {
             let why = format!("there is no inventory {}", path.display());
-            problems.push(problem(source, written.inventory.span(), why));
+            let help = "name your inventory here; `quorate job example inventory` prints an example";
+            problems.push(problem(source, written.inventory.span(), why).help(help));
         }
     }
     problems
@@ -235,11 +263,11 @@ fn wrong_times(written: &Written, source: &Arc<Source>) -> Vec<Problem> {
 
 /// Reports the variables that look like passwords.
 fn open_secrets(written: &Written, source: &Arc<Source>) -> Vec<Problem> {
-    let help = "put it into an encrypted file of variables, whose password is a credential: see `quorate job --help`";
+    let help = "put it into a variables file that is encrypted with `quorate vault`; `quorate job --help` says where the vault password goes";
     let mut problems = Vec::new();
     for name in written.variables.keys().filter(|name| is_secret(name)) {
         let at = source.text.find(name.as_str()).unwrap_or(0);
-        let why = format!("`{name}` looks like a password, which others could read here");
+        let why = format!("`{name}` looks like a password, and other users could read it in this file");
         problems.push(problem(source, at..at + name.len(), why).help(help));
     }
     problems

@@ -1,4 +1,4 @@
-//! The last start of a job, and the run that came of it.
+//! The last start of a job, and its run.
 
 use ulid::Ulid;
 

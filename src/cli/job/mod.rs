@@ -1,6 +1,9 @@
 //! `quorate job`: playbooks that run by themselves, started by systemd's timers.
 
+mod credentials;
+mod examples;
 mod file;
+mod foreground;
 mod last;
 mod tell;
 mod units;
@@ -14,6 +17,7 @@ use comfy_table::{Table, presets};
 use jiff::tz::TimeZone;
 use serde::Serialize;
 
+use self::credentials::{Credentials, Stored};
 use self::file::Job;
 use self::last::Last;
 use super::arguments::{Job as Arguments, JobCommand};
@@ -23,27 +27,20 @@ use crate::events::Fault;
 use crate::journal::StateDir;
 use crate::report::{duration, escaped_line, harmless};
 
+pub(super) use credentials::vault_advice;
+pub(super) use examples::EXAMPLES;
+pub(super) use file::names;
+
 /// Runs the command.
 pub(super) fn run(arguments: &Arguments) -> Exit {
-    let jobs = &arguments.jobs;
+    let jobs = &std::path::absolute(&arguments.jobs).unwrap_or_else(|_| arguments.jobs.clone());
     let done = match &arguments.command {
         JobCommand::List { json } => Ok(list(jobs, *json)),
-        JobCommand::Check { name } => checked(jobs, name).map(|job| {
-            let next = match units::next(name) {
-                Some(next) if units::are_current(&job, jobs) => format!("next start {next}"),
-                Some(_) => format!("its schedule, user or credentials have changed: `quorate job enable {name}`"),
-                None => format!("its timer does not run: `quorate job enable {name}`"),
-            };
-            console::answer(&format!("{name} would run as {}; {next}\n", escaped_line(&job.user)))
-        }),
+        JobCommand::Example { name } => Ok(examples::run(name.as_deref())),
+        JobCommand::Check { name } => check(jobs, name),
         JobCommand::Enable { name } => enable(jobs, name),
-        JobCommand::Disable { name } => with_systemd(units::disable(name)),
-        JobCommand::Start { name } => read(jobs, name).and_then(|_| {
-            with_systemd(units::start(name))?;
-            Ok(console::answer(&format!(
-                "started, unless it was running: `journalctl -fu quorate@{name}` shows what comes of it\n"
-            )))
-        }),
+        JobCommand::Disable { name } => disable(name),
+        JobCommand::Start { name } => start(jobs, name),
         JobCommand::Exec { name } => exec(jobs, name),
         JobCommand::Tell { name } => Ok(tell::run(jobs, name)),
     };
@@ -54,33 +51,73 @@ fn read(jobs: &Path, name: &str) -> Result<Job, Exit> {
     Job::read(jobs, name).map_err(|problems| diagnostic::refuse(&problems))
 }
 
-fn with_systemd(done: Result<(), String>) -> Result<Exit, Exit> {
-    done.map(|()| Exit::DONE).map_err(|why| console::refuse(Fault::Failed, &why))
+fn check(jobs: &Path, name: &str) -> Result<Exit, Exit> {
+    let job = checked(jobs, name)?;
+    let next = match units::next(name) {
+        Some(next) if units::are_current(&job, jobs) => format!("next start {next}"),
+        Some(_) => format!("to apply its changed schedule, user or credentials: `sudo quorate job enable {name}`"),
+        None if units::systemd_runs() => format!("to start its timer: `sudo quorate job enable {name}`"),
+        None => "it has no timer, since systemd is not running".to_owned(),
+    };
+    Ok(console::answer(&format!("{name} would run as {}; {next}\n", with_credentials(&job))))
 }
 
-/// Reads a job, and does the static checks of its run as its user.
+/// Reads a job, and does the static checks of its run.
 fn checked(jobs: &Path, name: &str) -> Result<Job, Exit> {
     let job = read(jobs, name)?;
-    let program = std::env::current_exe().map_err(|error| console::refuse(Fault::Bug, &error.to_string()))?;
-    let environment = units::environment_of(name).map_err(|why| console::refuse(Fault::Input, &why))?;
-    let mut check = user::command(&job.user, &program, &job.folder);
-    let ended = check.args(job.check()).envs(environment).stdout(Stdio::null()).status();
-    match ended.map(|status| status.code()) {
-        Ok(Some(0)) => Ok(job),
-        Ok(Some(code)) => Err(u8::try_from(code).map_or(Fault::Bug.into(), Exit)),
-        Ok(None) => Err(Fault::Bug.into()),
-        Err(error) => Err(console::refuse(Fault::Failed, &format!("{}: {error}", program.display()))),
+    warn_of_closed_store();
+    foreground::check(&job)?;
+    Ok(job)
+}
+
+fn warn_of_closed_store() {
+    if let Some(store) = credentials::closed_store() {
+        console::say(&format!("[WARNING]: the credentials in {store} are not used: you may not read them; use sudo"));
     }
+}
+
+/// Names the job's user and its credentials.
+fn with_credentials(job: &Job) -> String {
+    let names: Vec<&str> = Stored::of(&job.name).iter().map(|stored| stored.name).collect();
+    let with = if names.is_empty() { String::new() } else { format!(", with its {}", names.join(", ")) };
+    escaped_line(&job.user) + &with
 }
 
 fn enable(jobs: &Path, name: &str) -> Result<Exit, Exit> {
     let job = checked(jobs, name)?;
-    let jobs = std::path::absolute(jobs).unwrap_or_else(|_| jobs.to_path_buf());
-    with_systemd(units::enable(&job, &jobs))?;
-    let credentials: Vec<&str> = units::credentials(name).iter().map(|(_, name, _)| *name).collect();
-    let with = if credentials.is_empty() { String::new() } else { format!(", with its {}", credentials.join(", ")) };
+    units::enable(&job, jobs).map_err(|why| {
+        let why = if units::systemd_runs() {
+            why
+        } else {
+            format!("systemd is not running\n  help: `quorate job start {name}` runs the job without systemd, also from cron")
+        };
+        console::refuse(Fault::Failed, &format!("job {name} was not enabled: {why}"))
+    })?;
     let next = units::next(name).unwrap_or_else(|| "never".to_owned());
-    Ok(console::answer(&format!("{name} runs as {}{with}; next start {next}\n", escaped_line(&job.user))))
+    Ok(console::answer(&format!("{name} runs as {}; next start {next}\n", with_credentials(&job))))
+}
+
+fn disable(name: &str) -> Result<Exit, Exit> {
+    file::check_name(name).map_err(|problems| diagnostic::refuse(&problems))?;
+    units::disable(name)
+        .map_err(|why| console::refuse(Fault::Failed, &format!("job {name} was not disabled: {why}")))?;
+    if units::is_running(name) {
+        console::say(&format!(
+            "{name} is disabled, but its run continues; disable it again afterwards to remove its last files"
+        ));
+    }
+    Ok(Exit::DONE)
+}
+
+fn start(jobs: &Path, name: &str) -> Result<Exit, Exit> {
+    let job = read(jobs, name)?;
+    if !units::systemd_runs() {
+        warn_of_closed_store();
+        return foreground::run(&job, jobs);
+    }
+    units::start(&job, jobs)
+        .map_err(|why| console::refuse(Fault::Failed, &format!("job {name} was not started: {why}")))?;
+    Ok(console::answer(&format!("{name} is running; `journalctl -fu quorate@{name}` shows its result\n")))
 }
 
 /// Becomes the run of the job.
@@ -92,8 +129,9 @@ fn exec(jobs: &Path, name: &str) -> Result<Exit, Exit> {
     }
     let job = read(jobs, name)?;
     let program = std::env::current_exe().map_err(failed)?;
-    let words = job.arguments(units::options_for_credentials());
-    let environment = units::environment().map_err(|why| console::refuse(Fault::Input, &why))?;
+    let credentials = Credentials::given();
+    let words = job.arguments(credentials.options());
+    let environment = credentials.environment().map_err(|why| console::refuse(Fault::Input, &why))?;
     // The summary follows when the run is over; `quorate report` has the whole output.
     let error = Command::new(program)
         .args(words)
@@ -123,7 +161,7 @@ struct Row {
     wrong: Option<String>,
     /// When the job starts next, as systemd writes it.
     next: Option<String>,
-    /// When it last started, and what came of it.
+    /// When it last started, and its result.
     last: Option<jiff::Timestamp>,
     result: String,
     run: Option<String>,
@@ -136,7 +174,8 @@ fn list(jobs: &Path, json: bool) -> Exit {
         Err(error) => return console::refuse(Fault::Disk, &format!("{}: {error}", jobs.display())),
     };
     if names.is_empty() {
-        console::say(&format!("no jobs in {}", escaped_line(&jobs.display().to_string())));
+        let (folder, help) = (escaped_line(&jobs.display().to_string()), escaped_line(&file::first_job(jobs)));
+        console::say(&format!("no jobs in {folder}\n  help: {help}"));
     }
     let rows: Vec<Row> = names.iter().map(|name| Row::of(jobs, name)).collect();
     if json {
@@ -176,7 +215,7 @@ impl Row {
         let last = Last::of(&job);
         row.user = Some(job.user);
         let Ok(last) = last else {
-            row.result = "its user's runs are not readable for you".to_owned();
+            row.result = "unknown: you may not read the runs of its user".to_owned();
             return row;
         };
         (row.last, row.result) = match (&last, last.read()) {

@@ -5,9 +5,9 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use super::credentials::Credentials;
 use super::file::{self, Job};
 use super::last::{self, Last};
-use super::units;
 use crate::cli::exit::Exit;
 use crate::cli::{console, diagnostic};
 use crate::events::{Fault, State};
@@ -72,7 +72,7 @@ pub(super) fn run(jobs: &Path, name: &str) -> Exit {
     ) {
         Ok(()) => told,
         Err(why) => {
-            console::say(&format!("error: the command `notify` of job {name}: {}", escaped_line(&why)));
+            console::say(&format!("error: the `notify` command of job {name} failed: {}", escaped_line(&why)));
             Fault::Failed.into()
         }
     }
@@ -94,8 +94,9 @@ fn summary(short: &Short, state: &State, job: &Job, id: &str) -> String {
 /// Repeats the static checks that refused the job, and returns what they say: no journal has it.
 fn refused(job: &Job) -> String {
     let program = std::env::current_exe().unwrap_or_else(|_| "quorate".into());
-    let environment = units::environment().unwrap_or_default();
-    let checked = Command::new(program).args(job.check()).envs(environment).current_dir(&job.folder).output();
+    let credentials = Credentials::given();
+    let (words, environment) = (job.check(credentials.options()), credentials.environment().unwrap_or_default());
+    let checked = Command::new(program).args(words).envs(environment).current_dir(&job.folder).output();
     let why = checked.map(|said| String::from_utf8_lossy(&said.stderr).into_owned()).unwrap_or_default();
     why.lines().take(8).map(|line| escaped_line(line) + "\n").collect()
 }
@@ -115,7 +116,7 @@ fn notify(words: &[String], text: &str, environment: &[(&str, &str)]) -> Result<
             Some(status) => return Err(format!("{program}: {status}")),
             None if began.elapsed() > PATIENCE => {
                 let _ = child.kill().and_then(|()| child.wait());
-                return Err(format!("{program}: no end after {} s, so it was killed", PATIENCE.as_secs()));
+                return Err(format!("{program} did not finish within {} s, and was killed", PATIENCE.as_secs()));
             }
             None => std::thread::sleep(Duration::from_millis(50)),
         }

@@ -1,10 +1,12 @@
 //! The units of jobs: `quorate@NAME.timer` starts `quorate@NAME.service`. What differs between jobs is in drop-ins.
 
+use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use super::credentials::{self, Stored};
 use super::file::Job;
-use crate::inventory::read_text;
 
 /// The folder for units of this machine's administrator.
 const UNITS: &str = "/etc/systemd/system";
@@ -12,7 +14,7 @@ const UNITS: &str = "/etc/systemd/system";
 /// The folders for units of packages.
 const PACKAGED: [&str; 2] = ["/usr/lib/systemd/system", "/lib/systemd/system"];
 
-/// The first line of what is written here.
+/// The first line of every file that quorate writes there.
 const OURS: &str = "# Written by `quorate job enable`.\n";
 
 /// The service of all jobs, as packages install it.
@@ -20,81 +22,12 @@ const SERVICE: &str = include_str!("quorate@.service");
 /// The timer of all jobs.
 const TIMER: &str = include_str!("quorate@.timer");
 
-/// Folders in which credentials lie, and the setting that loads from them. Only the second kind is encrypted (systemd-creds(1)).
-const STORES: [(&str, &str); 2] =
-    [("/etc/credstore", "LoadCredential"), ("/etc/credstore.encrypted", "LoadCredentialEncrypted")];
+/// The beginning of the settings that load credentials.
+const LOAD: &str = "LoadCredential";
 
-/// What a credential may be, and the option of `quorate run` that reads its file.
-const CREDENTIALS: [(&str, &str); 5] = [
-    ("private_key", "--private-key"),
-    ("login_password", "--connection-password-file"),
-    ("become_password", "--become-password-file"),
-    ("vault_password", "--vault-password-file"),
-    ("etcd_password", "--etcd-password-file"),
-];
-
-/// The credential with environment variables of the run, a `NAME=value` on each line.
-const ENVIRONMENT: &str = "environment";
-
-/// Returns the credentials of a job that this machine keeps: the setting, the name and the file of each.
-pub(super) fn credentials(job: &str) -> Vec<(&'static str, &'static str, PathBuf)> {
-    let found = STORES.into_iter().flat_map(|(folder, setting)| {
-        let names = CREDENTIALS.into_iter().map(|(name, _)| name).chain([ENVIRONMENT]);
-        names.map(move |name| (setting, name, Path::new(folder).join(format!("quorate.{job}.{name}"))))
-    });
-    found.filter(|(.., path)| path.is_file()).collect()
-}
-
-/// Returns the options that read the credentials that systemd has passed to this process.
-pub(super) fn options_for_credentials() -> Vec<String> {
-    let Some(folder) = std::env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from) else { return Vec::new() };
-    let given = CREDENTIALS.iter().map(|(name, option)| (option, folder.join(name))).filter(|(_, path)| path.is_file());
-    given.flat_map(|(option, path)| [(*option).to_owned(), path.to_string_lossy().into_owned()]).collect()
-}
-
-/// Returns the environment variables that systemd has passed to this process as a credential.
-///
-/// # Errors
-/// When the file cannot be read, or has a line that sets none.
-pub(super) fn environment() -> Result<Vec<(String, String)>, String> {
-    let Some(folder) = std::env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from) else { return Ok(Vec::new()) };
-    let text = match read_text(&folder.join(ENVIRONMENT)) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
-        text => text.map_err(|error| format!("the credential `{ENVIRONMENT}`: {error}"))?,
-    };
-    variables(&text)
-}
-
-/// Returns the environment variables of a job from the credential on this machine, for static checks outside of systemd.
-///
-/// # Errors
-/// When the credential cannot be read or decrypted, or has a line that sets none.
-pub(super) fn environment_of(job: &str) -> Result<Vec<(String, String)>, String> {
-    let found = credentials(job).into_iter().find(|(_, name, _)| *name == ENVIRONMENT);
-    let Some((setting, name, path)) = found else { return Ok(Vec::new()) };
-    let failed = |why: String| format!("{}: {why}", path.display());
-    if setting == "LoadCredential" {
-        return variables(&read_text(&path).map_err(|error| failed(error.to_string()))?);
-    }
-    let decrypted =
-        Command::new("systemd-creds").arg("decrypt").arg(format!("--name={name}")).arg(&path).arg("-").output();
-    let decrypted = decrypted.map_err(|error| failed(format!("systemd-creds: {error}")))?;
-    if !decrypted.status.success() {
-        return Err(failed(String::from_utf8_lossy(&decrypted.stderr).trim().to_owned()));
-    }
-    variables(&String::from_utf8_lossy(&decrypted.stdout))
-}
-
-fn variables(text: &str) -> Result<Vec<(String, String)>, String> {
-    let lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty() && !line.starts_with('#'));
-    // A value may be in quotes, as in a shell.
-    let variable = |(number, line): (usize, &str)| {
-        let words = shlex::split(line).filter(|words| words.len() == 1);
-        let pair = words.as_ref().and_then(|words| words.first()?.split_once('='));
-        let pair = pair.filter(|(name, _)| !name.is_empty()).map(|(name, value)| (name.to_owned(), value.to_owned()));
-        pair.ok_or_else(|| format!("the credential `{ENVIRONMENT}`: line {number} is not `NAME=value`"))
-    };
-    lines.map(variable).collect()
+/// Whether systemd manages this machine (sd_booted(3)).
+pub(super) fn systemd_runs() -> bool {
+    Path::new("/run/systemd/system").is_dir()
 }
 
 /// Returns the drop-in of a job's service.
@@ -109,8 +42,9 @@ fn of_service(job: &Job, jobs: &Path) -> String {
         literal(&job.user),
         literal(&jobs.display().to_string())
     ));
-    for (setting, name, path) in credentials(&job.name) {
-        text.push_str(&format!("{setting}={name}:{}\n", literal(&path.display().to_string())));
+    for Stored { name, path, is_encrypted } in Stored::of(&job.name) {
+        let kind = if is_encrypted { "Encrypted" } else { "" };
+        text.push_str(&format!("{LOAD}{kind}={name}:{}\n", literal(&path.display().to_string())));
     }
     text
 }
@@ -123,71 +57,171 @@ fn of_timer(job: &Job) -> String {
     text + if job.catch_up { "Persistent=yes\n" } else { "Persistent=no\n" }
 }
 
-/// Returns the drop-ins of a job's service and timer.
-fn drop_ins(name: &str) -> [PathBuf; 2] {
-    ["service", "timer"].map(|kind| Path::new(UNITS).join(format!("quorate@{name}.{kind}.d/50-job.conf")))
+/// Returns the file of the drop-in for a job's `service` or `timer`.
+fn drop_in(name: &str, kind: &str) -> PathBuf {
+    Path::new(UNITS).join(format!("quorate@{name}.{kind}.d/50-job.conf"))
+}
+
+/// Returns the link by which systemd starts a job's timer at boot.
+fn link(name: &str) -> PathBuf {
+    Path::new(UNITS).join(format!("timers.target.wants/quorate@{name}.timer"))
+}
+
+/// Returns the files and texts of the units that all jobs share, for an installation without a package.
+fn shared_units() -> [(PathBuf, &'static str); 2] {
+    [("quorate@.service", SERVICE), ("quorate@.timer", TIMER)].map(|(name, text)| (Path::new(UNITS).join(name), text))
+}
+
+fn is_packaged() -> bool {
+    PACKAGED.iter().any(|folder| Path::new(folder).join("quorate@.service").exists())
 }
 
 /// Whether the drop-ins are as `enable` would write them now.
 pub(super) fn are_current(job: &Job, jobs: &Path) -> bool {
-    let jobs = std::path::absolute(jobs).unwrap_or_else(|_| jobs.to_path_buf());
-    let [service, timer] = drop_ins(&job.name);
-    let is = |path: &Path, text: &str| std::fs::read_to_string(path).is_ok_and(|written| written == text);
-    is(&service, &of_service(job, &jobs)) && is(&timer, &of_timer(job))
+    service_is_current(job, jobs)
+        && fs::read_to_string(drop_in(&job.name, "timer")).is_ok_and(|text| text == of_timer(job))
 }
 
-/// Installs the units of all jobs here, with this program, if the package has not brought them.
-fn install(write: impl Fn(&Path, &str) -> Result<(), String>) -> Result<(), String> {
-    let units = [("quorate@.service", SERVICE), ("quorate@.timer", TIMER)];
-    let own = units.map(|(name, text)| (Path::new(UNITS).join(name), text));
-    if PACKAGED.iter().any(|folder| Path::new(folder).join("quorate@.service").exists()) {
-        // Those of an earlier installation would be used in place of the package's.
-        for (path, _) in
-            own.iter().filter(|(path, _)| std::fs::read_to_string(path).is_ok_and(|text| text.starts_with(OURS)))
-        {
-            std::fs::remove_file(path).map_err(|error| format!("{}: {error}", path.display()))?;
-        }
-        return Ok(());
-    }
-    let program = std::env::current_exe().map_err(|error| error.to_string())?.display().to_string();
-    own.iter()
-        .try_for_each(|(path, text)| write(path, &format!("{OURS}{}", text.replace("/usr/bin/quorate", &program))))
+fn service_is_current(job: &Job, jobs: &Path) -> bool {
+    // A user who cannot see the credentials cannot compare them.
+    let sees_all = credentials::closed_store().is_none();
+    let is_compared = |line: &&str| sees_all || !line.starts_with(LOAD);
+    let written = fs::read_to_string(drop_in(&job.name, "service")).unwrap_or_default();
+    written.lines().filter(is_compared).eq(of_service(job, jobs).lines().filter(is_compared))
 }
 
-/// Writes the units of a job, and starts its timer.
+/// Writes the units of a job, and starts its timer. After a failure, all files are as before.
 pub(super) fn enable(job: &Job, jobs: &Path) -> Result<(), String> {
-    let write = |path: &Path, text: &str| {
-        let written = path.parent().map_or(Ok(()), std::fs::create_dir_all).and_then(|()| std::fs::write(path, text));
-        written.map_err(|error| format!("{}: {error}", path.display()))
-    };
-    install(write)?;
-    let [service, timer] = drop_ins(&job.name);
-    write(&service, &of_service(job, jobs))?;
-    write(&timer, &of_timer(job))?;
-    systemctl(&["daemon-reload"])?;
-    let unit = format!("quorate@{}.timer", job.name);
-    systemctl(&["enable", "--quiet", &unit])?;
-    // A timer that runs already takes a new schedule only so.
-    systemctl(&["restart", &unit]).map(drop)
-}
-
-/// Stops a job's timer, and removes what `enable` wrote for the job.
-pub(super) fn disable(name: &str) -> Result<(), String> {
-    systemctl(&["disable", "--quiet", "--now", &format!("quorate@{name}.timer")])?;
-    for path in drop_ins(name) {
-        match std::fs::remove_file(&path) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                return Err(format!("{}: {error}", path.display()));
-            }
-            _ => path.parent().map(std::fs::remove_dir),
-        };
+    let (link, timer) = (link(&job.name), format!("quorate@{}.timer", job.name));
+    let was_enabled = link.is_symlink();
+    let enabled = Changes::all_or_none(|changes| {
+        write_service(job, jobs, changes)?;
+        changes.write(&drop_in(&job.name, "timer"), &of_timer(job))?;
+        systemctl(&["daemon-reload"])?;
+        systemctl(&["enable", "--quiet", &timer])?;
+        // A running timer takes a new schedule only when it is restarted.
+        systemctl(&["restart", &timer]).map(drop)
+    });
+    if enabled.is_err() && !was_enabled {
+        let _ = fs::remove_file(link);
     }
-    systemctl(&["daemon-reload"]).map(drop)
+    enabled
 }
 
-/// Starts a job's service, and does not wait for its end.
-pub(super) fn start(name: &str) -> Result<(), String> {
-    systemctl(&["start", "--no-block", &format!("quorate@{name}.service")]).map(drop)
+/// Starts a job's service with the job's current user and credentials, and does not wait for its end.
+pub(super) fn start(job: &Job, jobs: &Path) -> Result<(), String> {
+    Changes::all_or_none(|changes| {
+        if !service_is_current(job, jobs) {
+            write_service(job, jobs, changes)?;
+            systemctl(&["daemon-reload"])?;
+        }
+        systemctl(&["start", "--no-block", &format!("quorate@{}.service", job.name)]).map(drop)
+    })
+}
+
+/// Writes the drop-in of a job's service. Without a package, it also writes the shared units, which then call this program.
+fn write_service(job: &Job, jobs: &Path, changes: &mut Changes) -> Result<(), String> {
+    let program = std::env::current_exe().map_err(|error| error.to_string())?.display().to_string();
+    for (path, text) in shared_units() {
+        if !is_packaged() {
+            changes.write(&path, &format!("{OURS}{}", text.replace("/usr/bin/quorate", &program)))?;
+        } else if is_ours(&path) {
+            // The unit of an earlier installation would be used in place of the package's.
+            changes.remove(&path)?;
+        }
+    }
+    changes.write(&drop_in(&job.name, "service"), &of_service(job, jobs))
+}
+
+fn is_ours(path: &Path) -> bool {
+    fs::read_to_string(path).is_ok_and(|text| text.starts_with(OURS))
+}
+
+/// Stops a job's timer, and removes the job's files. The shared units are removed with the last job.
+///
+/// A job that is running keeps the drop-in of its service, which names the user who reports the result.
+pub(super) fn disable(name: &str) -> Result<(), String> {
+    // systemd refuses to stop a timer that has no schedule.
+    if is_active(&format!("quorate@{name}.timer")) {
+        systemctl(&["stop", &format!("quorate@{name}.timer")])?;
+    }
+    remove(&link(name))?;
+    remove(&drop_in(name, "timer"))?;
+    if !is_running(name) {
+        remove(&drop_in(name, "service"))?;
+    }
+    if !shared_units_are_used() {
+        shared_units().iter().filter(|(path, _)| is_ours(path)).try_for_each(|(path, _)| remove(path))?;
+    }
+    if systemd_runs() {
+        systemctl(&["daemon-reload"])?;
+    }
+    Ok(())
+}
+
+/// Whether a job has drop-ins, or is running.
+fn shared_units_are_used() -> bool {
+    let has_drop_ins = glob::glob(&format!("{UNITS}/quorate@?*.d")).is_ok_and(|mut folders| folders.next().is_some());
+    has_drop_ins || is_active("quorate@*")
+}
+
+/// Whether a job's service is running.
+pub(super) fn is_running(name: &str) -> bool {
+    is_active(&format!("quorate@{name}.service"))
+}
+
+/// Whether a unit that matches the pattern is active, starting or stopping.
+fn is_active(pattern: &str) -> bool {
+    let list = ["list-units", "--no-legend", "--state=active,activating,deactivating", pattern];
+    systemd_runs() && systemctl(&list).is_ok_and(|units| !units.trim().is_empty())
+}
+
+/// Removes a file if it exists, and the folder of a drop-in if nothing else is in it.
+fn remove(path: &Path) -> Result<(), String> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            return Err(format!("cannot remove {}: {error}", path.display()));
+        }
+        _ => {}
+    }
+    if let Some(folder) = path.parent().filter(|folder| folder.extension().is_some_and(|end| end == "d")) {
+        let _ = fs::remove_dir(folder);
+    }
+    Ok(())
+}
+
+/// The files that were changed, each with its earlier contents if it existed.
+#[derive(Default)]
+struct Changes(Vec<(PathBuf, Option<Vec<u8>>)>);
+
+impl Changes {
+    /// Takes the steps, and undoes their changes if one of them fails.
+    fn all_or_none(steps: impl FnOnce(&mut Self) -> Result<(), String>) -> Result<(), String> {
+        let mut changes = Self::default();
+        steps(&mut changes).inspect_err(|_| changes.undo())
+    }
+
+    fn write(&mut self, path: &Path, text: &str) -> Result<(), String> {
+        self.0.push((path.to_path_buf(), fs::read(path).ok()));
+        let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(path, text));
+        written.map_err(|error| format!("cannot write {}: {error}", path.display()))
+    }
+
+    fn remove(&mut self, path: &Path) -> Result<(), String> {
+        self.0.push((path.to_path_buf(), fs::read(path).ok()));
+        remove(path)
+    }
+
+    /// Puts back what it can; the failure that led here is the one to report.
+    fn undo(&self) {
+        let put_back = self.0.iter().filter(|(path, before)| match before {
+            Some(bytes) => fs::write(path, bytes).is_ok(),
+            None => path.exists() && remove(path).is_ok(),
+        });
+        if put_back.count() > 0 && systemd_runs() {
+            let _ = systemctl(&["daemon-reload"]);
+        }
+    }
 }
 
 /// Returns when a job starts next, as systemd writes it; `None` if its timer does not run.
@@ -202,18 +236,4 @@ fn systemctl(words: &[&str]) -> Result<String, String> {
         return Ok(String::from_utf8_lossy(&said.stdout).into_owned());
     }
     Err(format!("systemctl {}: {}", words.join(" "), String::from_utf8_lossy(&said.stderr).trim()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::variables;
-
-    #[test]
-    fn a_credential_has_a_variable_on_each_line() {
-        let pair = |name: &str, value: &str| (name.to_owned(), value.to_owned());
-        let found = variables("# of the store\nAWS_REGION=eu-1\n\nAWS_SECRET_ACCESS_KEY=\"a b=c\"\n").unwrap();
-        assert_eq!(found, [pair("AWS_REGION", "eu-1"), pair("AWS_SECRET_ACCESS_KEY", "a b=c")]);
-        let why = variables("A=1\nsecret\n").unwrap_err();
-        assert!(why.contains("line 2") && !why.contains("secret"), "{why}");
-    }
 }

@@ -20,10 +20,19 @@ pub(super) fn is_known(name: &str) -> bool {
     field(name, 2).is_some()
 }
 
+/// Returns the number of a user.
+pub(super) fn id(name: &str) -> Option<u32> {
+    field(name, 2)?.parse().ok()
+}
+
+/// Whether this process can run a program as that user.
+pub(super) fn may_become(name: &str) -> bool {
+    geteuid().is_root() || id(name) == Some(geteuid().as_raw())
+}
+
 /// Returns the folder in which runs of that user keep their state. For the own user, the environment counts too.
 pub(super) fn state_dir(name: &str) -> Option<StateDir> {
-    let uid: u32 = field(name, 2)?.parse().ok()?;
-    let folder = match uid {
+    let folder = match id(name)? {
         uid if uid == geteuid().as_raw() => None,
         0 => Some(PathBuf::from("/var/lib/quorate")),
         _ => Some(PathBuf::from(field(name, 5)?).join(".local/state/quorate")),
@@ -33,10 +42,13 @@ pub(super) fn state_dir(name: &str) -> Option<StateDir> {
 
 /// Returns a command that runs a program as that user, in a folder. Only root can become another user.
 pub(super) fn command(user: &str, program: &Path, folder: &Path) -> Command {
-    let mut command = match field(user, 5) {
-        Some(home) if user != "root" && geteuid().is_root() => {
-            let mut command = Command::new("runuser");
-            command.args(["-u", user, "--"]).arg(program).env("HOME", home).env("USER", user).env("LOGNAME", user);
+    let mut command = match (field(user, 3), field(user, 5)) {
+        (Some(group), Some(home)) if user != "root" && geteuid().is_root() => {
+            // runuser(1) would kill the program two seconds after a signal, before a run has reached a safe point.
+            let mut command = Command::new("setpriv");
+            command.args(["--reuid", user, "--regid", &group, "--init-groups", "--"]).arg(program);
+            command.env("HOME", home).env("USER", user).env("LOGNAME", user);
+            command.env_remove("QUORATE_STATE_DIR").env_remove("XDG_STATE_HOME");
             command
         }
         _ => Command::new(program),

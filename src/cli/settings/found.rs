@@ -38,10 +38,10 @@ impl Setting {
     pub(super) fn wrong(&self, why: &str) -> Exit {
         let text = match &self.file {
             Some(path) => format!(
-                "{}: {why}\n  help: remove it, or set ANSIBLE_CONFIG to another file, or to /dev/null for none",
+                "{}: {why}\n  help: remove this setting, or set ANSIBLE_CONFIG to another file (/dev/null for no settings)",
                 path.display()
             ),
-            None => format!("{}: {why}\n  help: unset this variable of the environment", self.written),
+            None => format!("{}: {why}\n  help: unset this environment variable", self.written),
         };
         console::refuse(Fault::Input, &text)
     }

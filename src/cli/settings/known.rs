@@ -1,4 +1,4 @@
-//! What is known of each setting that decides nothing in quorate, or only one thing.
+//! What is known of each setting that has no effect in quorate, or only one possible value.
 
 /// Settings that may only have these values: any other value changes what is done on hosts.
 pub(super) const ONLY_AS: [(&str, &[&str]); 8] = [
@@ -12,11 +12,11 @@ pub(super) const ONLY_AS: [(&str, &[&str]); 8] = [
     ("task_timeout", &["0"]),
 ];
 
-/// Settings of the sudo section, and the general setting for which each of them stands.
+/// Settings of the sudo section, and the general setting that each of them replaces.
 pub(super) const OF_SUDO: [(&str, &str); 3] =
     [("executable", "become_exe"), ("flags", "become_flags"), ("user", "become_user")];
 
-/// Prefixes of settings that have nothing to decide: those for speed, for Python on the hosts, and for warnings and pictures that quorate does not have.
+/// Prefixes of settings that have no effect: those for speed, for Python on the hosts, and for warnings and pictures that quorate does not have.
 pub(super) const WITHOUT_EFFECT: [&str; 34] = [
     "action_warnings",
     "any_unparsed_is_failed",

@@ -24,7 +24,8 @@ pub(super) enum EditError {
 
 /// Shows the text in the editor, and returns what the operator has made of it. The copy has the file's name, by which editors know its type.
 pub(super) fn edited(file: &Path, text: &[u8]) -> Result<Zeroizing<Vec<u8>>, EditError> {
-    let failed = |error: io::Error| EditError::Failed(format!("the decrypted copy for the editor: {error}"));
+    let failed =
+        |error: io::Error| EditError::Failed(format!("cannot make the decrypted copy for the editor: {error}"));
     let folder = private_folder().map_err(failed)?;
     let copy = folder.path().join(file.file_name().unwrap_or("vault".as_ref()));
     let new = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&copy);
@@ -78,7 +79,7 @@ fn run(copy: &Path) -> Result<(), EditError> {
             _ = end.recv() => return Err(EditError::Stopped),
             _ = hang_up.recv() => return Err(EditError::Stopped),
         };
-        if status.success() { Ok(()) } else { Err(failed(format!("has failed ({status})"))) }
+        if status.success() { Ok(()) } else { Err(failed(format!("failed ({status})"))) }
     })
 }
 

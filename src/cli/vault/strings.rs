@@ -29,7 +29,7 @@ pub(super) fn texts(arguments: &EncryptString) -> Result<Vec<Plain>, String> {
         return Err("--prompt can't be used together with standard input".to_owned());
     }
     if arguments.name.len() > given.len().max(1) {
-        return Err(format!("there are {} names, but fewer texts", arguments.name.len()));
+        return Err(format!("there are more names ({}) than texts", arguments.name.len()));
     }
     let mut all = Vec::new();
     // The names are those of the texts in the arguments; without any, the only text gets the only name.

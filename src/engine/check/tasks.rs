@@ -84,7 +84,7 @@ fn one(task: &Task) -> Vec<Problem> {
     if row.name == "meta" && !is_template(action(task)) && !modules::meta::ACTIONS.contains(&action(task)) {
         let mut problem = Problem::new(&task.args.place, format!("meta has no action `{}`", action(task)));
         problem.help = did_you_mean(action(task), modules::meta::ACTIONS.iter().copied())
-            .or_else(|| Some(format!("it has: {}", modules::meta::ACTIONS.join(", "))));
+            .or_else(|| Some(format!("its actions are: {}", modules::meta::ACTIONS.join(", "))));
         problems.push(problem);
     }
     problems

@@ -59,7 +59,7 @@ fn without_turns(play: &Play, task: &Task, row: &Row) -> Problem {
         "it may only run in a rolling play, one host at a time: add `rolling: {{guard: {}}}` to the play{looks}",
         row.system.unwrap_or("NAME")
     );
-    Problem::new(&task.module_place, format!("`{}` in a play without `rolling:`", task.module))
+    Problem::new(&task.module_place, format!("`{}` is not allowed in a play without `rolling:`", task.module))
         .help(help)
         .related(&play.place, "this play runs its hosts in parallel")
 }
