@@ -34,7 +34,7 @@ fn goes_down_from_3_7_to_3_5_and_no_further() {
         Quorate::playbook(lab, "etcd-downgrade.yml", state).to("3.5.35", lab)
     });
     let down = format!("all {} members run 3.5.35", lab.members().len());
-    rolled.ran.ended(0).says(&["path: 3.7.3 -> 3.6.16, 3.6.16 -> 3.5.35", "DOWNGRADED", &down]);
+    rolled.ran.ended(0).says(&["path: 3.7.3 -> 3.6.16, then 3.6.16 -> 3.5.35", "DOWNGRADED", &down]);
     for member in lab.status() {
         assert!(member.healthy && member.version.as_deref() == Some("3.5.35"), "{member:?}\n{}", rolled.ran);
         assert_eq!(member.cluster_version.as_deref(), Some("3.5.0"), "{member:?}");

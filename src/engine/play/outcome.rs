@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use crate::engine::live::library::Inclusion;
 use crate::engine::live::members::NOT_RUN;
 use crate::engine::run::halt::{Halt, cause_of, worst};
-use crate::events::{Cause, Fault, Status, reason};
+use crate::events::{Cause, Fault, Status, VERBOSE_ALWAYS, reason};
 use crate::modules::{Failure, Outcome};
 
 /// The text that replaces a result with `no_log`.
@@ -34,6 +34,8 @@ pub(crate) struct TaskResult {
     pub(crate) cut: bool,
     /// Whether `no_log` hides the result from everything but the playbook.
     pub(crate) hidden: bool,
+    /// Whether a result that is usually shown is shown only with `-v`.
+    pub(crate) quiet: bool,
     /// The files that the task includes.
     pub(crate) included: Vec<Inclusion>,
 }
@@ -60,6 +62,7 @@ impl TaskResult {
             notify: Vec::new(),
             cut: false,
             hidden: false,
+            quiet: false,
             included: Vec::new(),
         }
     }
@@ -77,7 +80,8 @@ impl TaskResult {
                 }
                 let status = if outcome.skipped.is_some() { Status::Skipped } else { Status::Ok };
                 result.extend(outcome.result);
-                let mut done = Self::of(status, None, with_lines(result));
+                let quiet = result.shift_remove(VERBOSE_ALWAYS) == Some(Value::from(false));
+                let mut done = Self { quiet, ..Self::of(status, None, with_lines(result)) };
                 done.diff = outcome.diff;
                 done
             }
@@ -224,7 +228,9 @@ impl TaskResult {
     /// Returns the parts of the result that may be shown.
     pub(super) fn shown(&self) -> Map<String, Value> {
         if !self.hidden {
-            return self.result.clone();
+            let mut shown = self.result.clone();
+            shown.extend(self.quiet.then(|| (VERBOSE_ALWAYS.to_owned(), Value::from(false))));
+            return shown;
         }
         let mut shown = Map::new();
         shown.insert("censored".to_owned(), Value::from(CENSORED));

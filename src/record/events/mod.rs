@@ -29,4 +29,6 @@ pub use sink::{Sink, SinkError};
 pub use state::{
     Backup, Counters, Defragmented, Downgraded, Halt, Rolled, Seen, Standing, State, TaskFailure, Upgraded,
 };
+#[doc(hidden)]
+pub use stream::VERBOSE_ALWAYS;
 pub use stream::{Diff, Event, Kind, PathStep, Phase, Status, ToCome, Verdict};

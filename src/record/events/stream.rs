@@ -7,6 +7,9 @@ use serde_json::{Map, Value};
 
 use super::{Cause, Fault};
 
+/// The key of a result that is `false` if the result is shown only with `-v`, whatever its module. It is never registered.
+pub const VERBOSE_ALWAYS: &str = "_ansible_verbose_always";
+
 /// One event of a run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Event {

@@ -200,8 +200,7 @@ impl<W: Write + Send> Folded<W> {
                 self.out.write_all((text + "\n").as_bytes())
             }
             Kind::StopAsked { host, verdict } => {
-                let word = if verdict.may { "may stop" } else { "must not stop" };
-                let text = format!("guard: [{}] {word}: {}", line(host), line(&verdict.reason));
+                let text = super::value::of_verdict(host, verdict, false);
                 self.out
                     .write_all((self.style.paint(Tone::Dim, &text) + "\n").as_bytes())
                     .and_then(|()| self.out.flush())

@@ -1,6 +1,6 @@
 //! Results formatted for people: indented lines, command output as separate lines, and long texts cut in the middle.
 
-use crate::events::{Seen, ToCome};
+use crate::events::{Seen, ToCome, Verdict};
 use serde_json::{Map, Value};
 
 use crate::report::escape::{escaped, escaped_line};
@@ -157,6 +157,13 @@ pub(super) fn of_cluster(seen: &Seen) -> String {
         text.push_str(&format!("    guard disabled (quorate_guard: none) on {}\n", named(unguarded, false)));
     }
     text
+}
+
+/// Describes a guard's answer. A refusal halts the run, and the halt gives the reason, so it is only repeated here if `verbose`.
+pub(super) fn of_verdict(host: &str, verdict: &Verdict, verbose: bool) -> String {
+    let word = if verdict.may { "may stop" } else { "must not stop" };
+    let reason = if verdict.may || verbose { format!(": {}", line(&verdict.reason)) } else { String::new() };
+    format!("guard: [{}] {word}{reason}", line(host))
 }
 
 /// Describes a stop that the guard was not asked about.

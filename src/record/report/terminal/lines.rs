@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use serde_json::{Map, Value};
 
 use super::{Look, summary};
-use crate::events::{Diff, Event, Fault, Kind, State, Status};
+use crate::events::{Diff, Event, Fault, Kind, State, Status, VERBOSE_ALWAYS};
 use crate::report::diff;
 use crate::report::style::Tone;
 use crate::report::value::{self, line};
@@ -126,8 +126,8 @@ impl Lines {
             Kind::BatchStarted { hosts } if *hosts == self.play_hosts => String::new(),
             Kind::BatchStarted { hosts } => self.banner(&format!("BATCH [{}]", line(&hosts.join(", ")))),
             Kind::GuardAsked { host, verdict } | Kind::StopAsked { host, verdict } => {
-                let (tone, word) = if verdict.may { (Tone::Ok, "may stop") } else { (Tone::Failed, "must not stop") };
-                self.say(tone, &format!("guard: [{}] {word}: {}", line(host), line(&verdict.reason)))
+                let tone = if verdict.may { Tone::Ok } else { Tone::Failed };
+                self.say(tone, &value::of_verdict(host, verdict, self.look.verbosity > 0))
             }
             Kind::TaskStarted { name, place, handler, .. } | Kind::TaskGoesOn { name, place, handler, .. } => {
                 let word = if *handler { "RUNNING HANDLER" } else { "TASK" };
@@ -139,7 +139,7 @@ impl Lines {
             Kind::ActPlanned { host, act } => self.say(Tone::Dim, &format!("would: [{}] {}", line(host), line(act))),
             Kind::PathFound { steps } => {
                 let names: Vec<String> = steps.iter().map(|step| line(&step.name)).collect();
-                self.say(Tone::Dim, &format!("path: {}", names.join(", ")))
+                self.say(Tone::Dim, &format!("path: {}", names.join(", then ")))
             }
             Kind::Retry { host, task, left, .. } => self
                 .say(Tone::Dim, &format!("FAILED - RETRYING: [{}]: {} ({left} retries left).", line(host), line(task))),
@@ -229,7 +229,8 @@ impl Lines {
     fn went_well(&self, ended: &Ended<'_>) -> String {
         let (tone, word) = if ended.changed { (Tone::Changed, "changed") } else { (Tone::Ok, "ok") };
         let mut text = format!("{word}: [{}]{}", ended.host, item(ended.item));
-        if self.look.verbosity > 0 || self.shows_result {
+        let is_quiet = ended.result.get(VERBOSE_ALWAYS) == Some(&Value::from(false));
+        if self.look.verbosity > 0 || (self.shows_result && !is_quiet) {
             let result = value::of_result(&without_item(ended), false);
             if !result.is_empty() {
                 text.push_str(" =>\n");

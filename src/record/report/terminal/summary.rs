@@ -190,7 +190,7 @@ fn backups(state: &State) -> String {
     let mut out = "BACKUPS\n".to_owned();
     for backup in &state.backups {
         let (host, path, proof) = (line(&backup.host), line(&backup.path), line(&backup.proof));
-        out.push_str(&format!("  [{host}] {path} ({})\n    proven: {proof}\n", indicatif::BinaryBytes(backup.size)));
+        out.push_str(&format!("  [{host}] {path} ({})\n    verified: {proof}\n", indicatif::BinaryBytes(backup.size)));
     }
     out + "\n"
 }

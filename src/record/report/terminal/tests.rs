@@ -249,7 +249,7 @@ fn the_end_says_what_the_roll_did_and_what_is_next() {
         "\nMEMBERS\n",
         "n1    infra1  2.0.5   2.1.1  1.4 s  caught up\n",
         "\nDATABASES\n  host  member  before     now       busy\n  n1    infra1  40.00 MiB  2.00 MiB  0.3 s\n",
-        "\nBACKUPS\n  [n1] /b/n1.tar (3.00 MiB)\n    proven: restored, 3123 keys\n",
+        "\nBACKUPS\n  [n1] /b/n1.tar (3.00 MiB)\n    verified: restored, 3123 keys\n",
         "\nNOT RUN\n  n2: no task was run on it\n  n3: n2 is down\n",
         "HALTED: n2 is silent for 30 s\n  next: quorate etcd status\n",
         "exit 11: one member down or unhealthy, the quorum holds, after 6.0 s\n",
@@ -309,9 +309,11 @@ fn a_log_gets_progress_at_most_every_30_seconds() {
 }
 
 #[test]
-fn a_refusal_by_the_guard_includes_its_numbers() {
+fn a_refusal_by_the_guard_leaves_its_reason_to_the_halt_unless_verbose() {
     let verdict = Verdict { may: false, reason: "2 of 3 healthy, quorum is 2".to_owned(), ..Verdict::default() };
-    let text = printed(vec![Kind::GuardAsked { host: "n1".to_owned(), verdict }]);
+    let asked = vec![Kind::GuardAsked { host: "n1".to_owned(), verdict }];
+    assert_eq!(printed(asked.clone()), "guard: [n1] must not stop\n");
+    let text = printed_with(Look { verbosity: 1, ..look() }, asked);
     assert_eq!(text, "guard: [n1] must not stop: 2 of 3 healthy, quorum is 2\n");
 }
 
