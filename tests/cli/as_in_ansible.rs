@@ -208,3 +208,17 @@ fn the_end_of_a_window_is_a_time_of_the_zone_that_tz_names() {
         assert_eq!(code(&ran), exit, "{zone} {window}: {}{}", stdout(&ran), stderr(&ran));
     }
 }
+
+#[test]
+fn a_quiet_assert_shows_its_message_only_with_v_and_registers_the_usual_keys() {
+    let play = "- hosts: all\n  gather_facts: false\n  tasks:\n  - {assert: {that: true, quiet: yes}, register: r}\n  \
+        - {assert: {that: true, quiet: '{{ item }}', success_msg: 'quiet is {{ item }}'}, loop: [true, false]}\n  \
+        - debug: {msg: 'keys {{ r | sort | join(\" \") }}.'}\n";
+    let quorate = Quorate::new();
+    quorate.file("inv", HERE).file("pb.yml", play);
+    let said = stdout(&quorate.run(&["run", "pb.yml", "-i", "inv"]));
+    assert!(!said.contains("All assertions passed") && !said.contains("quiet is True"), "{said}");
+    assert!(said.contains("quiet is False") && said.contains("keys changed failed msg."), "{said}");
+    let said = stdout(&quorate.run(&["run", "pb.yml", "-i", "inv", "-v"]));
+    assert!(said.contains("msg: All assertions passed") && !said.contains("_ansible"), "{said}");
+}

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::events::Fault;
+use crate::events::{Fault, VERBOSE_ALWAYS};
 use crate::inventory::{Node, NodeValue};
 use crate::playbook::Expression;
 use crate::transport::BoxFuture;
@@ -15,7 +15,7 @@ pub const ROW: Row = Row {
         Argument::new("that", Shape::Any, "a condition or a list of conditions, all of which must hold").required(),
         Argument::new("fail_msg", Shape::Any, "the message if a condition does not hold").aliases(&["msg"]),
         Argument::new("success_msg", Shape::Any, "the message if all conditions hold"),
-        Argument::new("quiet", Shape::Bool, "do not report conditions that hold").default("no"),
+        Argument::new("quiet", Shape::Bool, "if all conditions hold, show the message only with `-v`").default("no"),
     ],
     returns: &[("assertion", "the condition that does not hold"), ("evaluated_to", "its value")],
     check: CheckMode::Runs,
@@ -39,6 +39,9 @@ impl Module for Assert {
             let mut result = Map::new();
             let said = call.args.get("success_msg").cloned();
             result.insert("msg".to_owned(), said.unwrap_or_else(|| Value::from("All assertions passed")));
+            if call.flag("quiet") {
+                result.insert(VERBOSE_ALWAYS.to_owned(), Value::from(false));
+            }
             Ok(Outcome { result, ..Outcome::default() })
         })
     }
