@@ -45,3 +45,19 @@ fn modules_of_collections_do_what_they_do_under_ansible() {
 fn modules_of_collections_also_run_with_the_oldest_release() {
     agree_with("2.18");
 }
+
+#[test]
+fn a_filter_of_the_playbook_works_while_ansible_cfg_is_ignored() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::create_dir(folder.path().join("filter_plugins")).unwrap();
+    let filter = "class FilterModule:\n    def filters(self):\n        return {'twice': lambda text: text * 2}\n";
+    let play = "- hosts: localhost\n  gather_facts: false\n  tasks:\n  - assert: {that: \"'a' | twice == 'aa'\"}\n";
+    for (name, text) in [("filter_plugins/own.py", filter), ("pb.yml", play), ("ansible.cfg", "not a setting\n")] {
+        std::fs::write(folder.path().join(name), text).unwrap();
+    }
+    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    command.args(["run", "pb.yml", "-i", "localhost,", "--ansible-python"]).arg(installed("newest"));
+    command.current_dir(folder.path()).env("QUORATE_STATE_DIR", folder.path().join("state"));
+    let ran = command.env("ANSIBLE_CONFIG", "/dev/null").output().unwrap();
+    assert!(ran.status.success(), "{ran:?}");
+}

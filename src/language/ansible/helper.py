@@ -39,6 +39,9 @@ REQUESTS, ANSWERS = take_stdio()  # before Ansible is imported
 gc.disable()  # until the start is over: nothing of Ansible's library is garbage
 OWN_FOLDER = tempfile.mkdtemp(prefix="quorate-ansible-")  # Ansible renders templates into it
 os.environ["ANSIBLE_LOCAL_TEMP"] = OWN_FOLDER
+if os.environ.get("ANSIBLE_CONFIG") == os.devnull:  # for quorate, no file; Ansible wants the extension of one
+    os.environ["ANSIBLE_CONFIG"] = os.path.join(OWN_FOLDER, "empty.cfg")
+    Path(os.environ["ANSIBLE_CONFIG"]).touch()
 
 import jinja2.defaults  # noqa: E402
 from ansible import constants  # noqa: E402

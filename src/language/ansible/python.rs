@@ -4,9 +4,9 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Says what to install.
-const HELP: &str =
-    "install ansible-core 2.18 or later (`pip install ansible-core`), or name its Python with `--ansible-python`";
+/// The reason if there is no `ansible-playbook` in the `PATH`. Messages name ansible-core just before it.
+const NOT_INSTALLED: &str =
+    "it is not installed: run `pip install ansible-core` (2.18 or later), or name its Python with `--ansible-python`";
 
 /// Returns the Python that was named, or the one that `ansible-playbook` in the `PATH` runs with. A program of Ansible may be named instead of its
 /// Python.
@@ -21,14 +21,14 @@ pub(super) fn found(named: Option<&Path>) -> Result<PathBuf, String> {
         }
         let python = interpreter(named).or_else(|| asked(named));
         return python
-            .ok_or_else(|| format!("{} is not a Python, and does not say which one it runs with", named.display()));
+            .ok_or_else(|| format!("{} is not a Python, and the Python that runs it was not found", named.display()));
     }
     let folders = std::env::var_os("PATH").unwrap_or_default();
     let program = std::env::split_paths(&folders).map(|folder| folder.join("ansible-playbook")).find(|p| p.is_file());
-    let program = program.ok_or_else(|| format!("there is no `ansible-playbook` in the PATH: {HELP}"))?;
+    let program = program.ok_or(NOT_INSTALLED)?;
     interpreter(&program)
         .or_else(|| asked(&program))
-        .ok_or_else(|| format!("{} does not say which Python it runs with: {HELP}", program.display()))
+        .ok_or_else(|| format!("the Python of {} was not found: name it with `--ansible-python`", program.display()))
 }
 
 /// Returns the Python in the first line of a script.
@@ -43,7 +43,10 @@ fn interpreter(script: &Path) -> Option<PathBuf> {
 
 /// Asks `ansible-playbook` itself: it may be a script that only starts another one.
 fn asked(program: &Path) -> Option<PathBuf> {
-    let said = Command::new(program).arg("--version").stdin(Stdio::null()).stderr(Stdio::null()).output().ok()?;
+    let mut command = Command::new(program);
+    // The answer does not depend on settings, and Ansible refuses `ANSIBLE_CONFIG=/dev/null`.
+    command.arg("--version").env_remove("ANSIBLE_CONFIG");
+    let said = command.stdin(Stdio::null()).stderr(Stdio::null()).output().ok()?;
     let text = String::from_utf8_lossy(&said.stdout).into_owned();
     let line = text.lines().find(|line| line.trim_start().starts_with("python version"))?;
     // "python version = 3.13.5 (main, …) [GCC 12.2.0] (/usr/bin/python3)"
