@@ -50,7 +50,7 @@ fn printed(script: &Path, arguments: &[&str]) -> Result<String, InventoryError> 
     if !ran.status.success() {
         let said = String::from_utf8_lossy(&ran.stderr).trim().to_owned();
         let message = format!("the script failed with `{}` ({}): {said}", arguments.join(" "), ran.status);
-        let help = "a script must print its hosts as JSON; run `chmod -x` if the file is no program";
+        let help = "a script must print its hosts as JSON; run `chmod -x` if the file is not a program";
         return Err(InventoryError::file(script, message, help));
     }
     String::from_utf8(ran.stdout)

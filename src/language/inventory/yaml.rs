@@ -1,5 +1,7 @@
 //! Reads YAML like Ansible, keeps the place of every value, and enforces limits that no file can evade.
 
+mod slips;
+
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -210,7 +212,7 @@ impl<'s> Composer<'s> {
             }
             let Some(key) = key.or_else(|| key_text(&key_node)) else {
                 return Err(Problem::new(&key_place, "a key must be one word or text, not a list or a mapping")
-                    .help("a value that begins with a template needs quotes: \"{{ name }}\""));
+                    .help(slips::TEMPLATE));
             };
             if let Some(first) = seen.get(&key).and_then(|at| own.get(*at)) {
                 return Err(Problem::new(&key_place, format!("the key `{key}` is given twice"))
@@ -256,10 +258,7 @@ impl<'s> Composer<'s> {
         if let Some(place) = self.no_break_space(at) {
             return problem.related(&place, "a no-break space follows this colon: replace it with a plain space");
         }
-        if line_before(&self.source.text, at).contains(": {{") || rest.starts_with("{{") {
-            return problem.help("a value that begins with a template needs quotes: \"{{ name }}\"");
-        }
-        problem
+        Problem { help: slips::help(&self.source.text, at, &fault.info()).map(str::to_owned), ..problem }
     }
 }
 

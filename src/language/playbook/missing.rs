@@ -23,5 +23,5 @@ pub(super) fn help(ansible: &Ansible, kind: Kind, name: &str) -> String {
 
 /// Says that only ansible-core could have it, and why it can't be asked.
 pub(super) fn needs_ansible(why: &str) -> String {
-    format!("quorate does not have it, and needs ansible-core to run it: {why}")
+    format!("this needs ansible-core, but {why}")
 }

@@ -71,6 +71,17 @@ const RENAMED: &[(&str, &str)] = &[
     ("Which place each has in the order", "Decide the order"),
     ("The way there", "Plan the upgrade path"),
     ("The way there", "Plan the downgrade path"),
+    ("When certificates end", "Show when certificates expire"),
+    ("Certificates that end soon", "Check for certificates that expire soon"),
+    ("Why nothing is renewed", "Show why nothing is renewed"),
+    ("What clients need", "Show what clients need"),
+    ("Name the members in their files", "Update initial-cluster on every member"),
+    ("Name the members in the files of the others", "Update initial-cluster on the other members"),
+    ("Addresses for clients", "Show the endpoints for clients"),
+    (
+        "Move a member from the unit of its first start to its usual one",
+        "Move a member from its bootstrap unit to its usual unit",
+    ),
 ];
 
 /// Whether a task of these playbooks had that name in an earlier release.

@@ -120,7 +120,7 @@ impl Loader<'_> {
     ) -> Result<(), InventoryError> {
         let (json, said) = ansible.inventory(sources).map_err(|why| {
             Problem::new(plugin, "this is for an inventory plugin, which only Ansible has")
-                .help(format!("with ansible-core quorate can run it, but {why}"))
+                .help(format!("this needs ansible-core, but {why}"))
         })?;
         // Ansible goes on without a source that it cannot read; a part of the hosts would be a different cluster.
         if let Some(fault) = said.lines().find(|line| line.contains("Failed to parse") || line.starts_with("[ERROR]")) {

@@ -138,6 +138,37 @@ fn points_at_the_fault_and_says_what_to_do() {
     assert!(open.message.starts_with("not YAML: "));
 }
 
+#[test]
+fn the_usual_slips_get_their_own_help() {
+    let cases = [
+        ("- name: path: with colon\n", "`: ` in it"),
+        ("- name: Install these:\n  apt: {}\n", "`:` at its end"),
+        ("a: {{ b }}\n", "begins with a template"),
+        ("a: {{ b }}/c\n", "begins with a template"),
+        ("a:\n- {{ b }} c\n", "begins with a template"),
+        ("a:\n\tb: 1\n", "no tabs"),
+        ("when: \"a\" in b\n", "the other kind of quotes"),
+        ("when:\n- 'a' in b\n", "the other kind of quotes"),
+        ("msg: 'it's late'\n", "the other kind of quotes"),
+        ("msg: \"late\n", "not closed"),
+        ("- msg: \"late\n  when: a\n- msg: b\n", "not closed"),
+        ("- msg: \"late\n    when: \"a\"\n", "not closed"),
+        ("regexp: \"^\\s+\"\n", "use single quotes"),
+        ("patterns: *.log\n", "begins with one of"),
+        ("line: [main] x\n", "begins with one of"),
+        ("line: %sudo ALL\n", "begins with one of"),
+        ("- name: a\n   ping: b\n", "indentation"),
+        ("- name: a\n ping: b\n", "indentation"),
+        ("a: 1\nb:2\nc: 3\n", "a space follows each colon"),
+    ];
+    let wrong = cases.iter().filter_map(|(text, help)| {
+        let problem = from_yaml(&Source::new("t.yml", *text)).unwrap_err();
+        (!problem.help.as_ref().is_some_and(|said| said.contains(help)))
+            .then(|| format!("{text:?}: {problem} {:?}", problem.help))
+    });
+    assert_eq!(wrong.collect::<Vec<_>>(), Vec::<String>::new());
+}
+
 proptest::proptest! {
     #[test]
     fn never_panics_on_any_text(text in "[\\[\\]{}:,&*!|> \\-\"'#\ta-c0\n]{0,60}") {

@@ -29,7 +29,7 @@ impl Reader<'_> {
                 let problem = crate::inventory::Problem::new(&size.place, message);
                 self.problems.push(
                     problem
-                        .help("remove `serial`: `rolling` already sees to that")
+                        .help("remove `serial`: `rolling` already takes one host at a time")
                         .related(&rolling.place, "guarded here"),
                 );
             }

@@ -95,7 +95,7 @@ impl Reader<'_> {
                 }
                 if let Err(near) = Templates::has_lookup(key.strip_prefix("with_").unwrap_or(key)) {
                     let near = near.map(|near| format!("did you mean `with_{near}`?"));
-                    let help = near.unwrap_or_else(|| "use `loop` with a lookup or a filter that there is".to_owned());
+                    let help = near.unwrap_or_else(|| "use `loop` with an existing lookup or filter".to_owned());
                     self.problem_with(&entry.key_place, format!("there is no loop `{key}`"), help);
                 }
                 draft.lookup = key.strip_prefix("with_").map(|name| super::without_collection(name).to_owned());

@@ -44,7 +44,7 @@ fn ordered(one: &Value, other: &Value) -> Result<(), Error> {
         return Ok(());
     }
     let help = if [one, other].contains(&"a text") && [one, other].contains(&"a number") {
-        "; write `| int` behind the text"
+        "; write `| int` after the text"
     } else {
         ""
     };

@@ -35,8 +35,7 @@ impl Failure {
     pub(super) fn wanting(mut self, why_no_ansible: &str) -> Self {
         let is_lack = ["unknown statement", "has no method"].iter().any(|what| self.problem.message.contains(what));
         if is_lack && self.problem.help.is_none() {
-            self.problem.help =
-                Some(format!("if Ansible has it, ansible-core can render the template, but {why_no_ansible}"));
+            self.problem.help = Some(format!("this may work with ansible-core, but {why_no_ansible}"));
         }
         self
     }

@@ -10,6 +10,7 @@ use super::failure::{Failure, Sort};
 use super::includes::Shelf;
 use super::methods::OF_MACROS;
 use super::missing;
+use super::parts::{self, Variables};
 use super::rewriting::Rewritten;
 use super::scope::Scope;
 use super::strange::Strange;
@@ -139,18 +140,17 @@ fn told(error: &Error, rewritten: &Rewritten, spot: Spot<'_>, seen: &Circumstanc
         ErrorKind::UndefinedError => {
             let detail = error.detail().unwrap_or_default();
             let name = detail.split(" is undefined").next().and_then(|head| head.split('`').nth(1));
-            let failure = match name {
+            let at = error.range().unwrap_or_default();
+            let at = spot.offset + rewritten.original(at.start)..spot.offset + rewritten.original(at.end);
+            let expression = missing::expression(spot.whole, at.clone());
+            let input = missing::input_of_filter(spot.whole, at.start).filter(|input| seen.lacks_part_of(input));
+            let is_named = name.or(input).is_some_and(missing::is_chain);
+            let part = if is_named { None } else { undefined_part(expression.clone(), spot, seen) };
+            let failure = part.unwrap_or_else(|| match name {
                 // The engine names the first missing part, so the variable itself exists: the template has set it.
                 Some(name) if name.contains(['.', '[']) && !seen.knows(name) => not_defined(name, &place),
-                Some(name) => undefined(name, &place, seen),
-                None => {
-                    let at = error.range().unwrap_or_default();
-                    let at = spot.offset + rewritten.original(at.start)..spot.offset + rewritten.original(at.end);
-                    let input =
-                        missing::input_of_filter(spot.whole, at.start).filter(|input| seen.lacks_part_of(input));
-                    undefined(input.unwrap_or_else(|| missing::expression(spot.whole, at)), &place, seen)
-                }
-            };
+                _ => undefined(name.or(input).or(spot.whole.get(expression)).unwrap_or(spot.whole), &place, seen),
+            });
             match name {
                 Some(name) if OF_MACROS.contains(&name) => Failure { sort: Sort::Beyond, ..failure },
                 _ => failure,
@@ -221,6 +221,23 @@ pub(super) fn undefined(name: &str, place: &Place, seen: &Circumstances<'_>) -> 
         problem = problem.help(format!("it has: {}", known.join(", ")));
     }
     Failure::new(Sort::Undefined, problem)
+}
+
+/// Reports the part that is undefined in the expression at these bytes of the whole text, if there is such a part.
+pub(super) fn undefined_part(bytes: Range<usize>, spot: Spot<'_>, seen: &Circumstances<'_>) -> Option<Failure> {
+    let expression = spot.whole.get(bytes.clone())?;
+    let variables = Variables { defined: seen.defined, has_locals: spot.whole.contains("{%") };
+    let found = parts::first_undefined(expression, variables)?;
+    let place = Spot { offset: bytes.start, ..spot }.place(found.clone());
+    let part = expression.get(found)?;
+    if missing::is_chain(part) {
+        return Some(undefined(part, &place, seen));
+    }
+    let picks_an_item =
+        part.rsplit_once('|').is_some_and(|(_, name)| matches!(name.trim(), "first" | "last" | "min" | "max"));
+    let why = if picks_an_item { ": the list is empty" } else { "" };
+    let problem = Problem::new(&place, format!("`{}` is not defined{why}", missing::shown(part)));
+    Some(Failure::new(Sort::Undefined, problem))
 }
 
 fn spent(place: &Place) -> Problem {

@@ -2,6 +2,7 @@
 
 mod answers;
 pub(super) mod handover;
+mod holes;
 
 use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
@@ -15,10 +16,11 @@ use minijinja::value::Value;
 use super::changing::changing_variable;
 use super::data::{Omit, from_json, is_omit, map};
 use super::failure::{Failure, Sort};
-use super::fault::{Circumstances, Spot, tell, undefined};
+use super::fault::{Circumstances, Spot, tell, undefined, undefined_part};
 use super::includes::Shelf;
 use super::layout::Layout;
 use super::lookups::{self, Call};
+use super::missing;
 use super::native::{self, Filled};
 use super::output::{Capped, OUTPUT};
 use super::plain::Part;
@@ -171,7 +173,9 @@ impl<'a> Frame<'a> {
             if value.is_undefined() {
                 // The engine returns an undefined value without an error, even when it is strict.
                 let place = spot.place(0..text.trim_end().len());
-                return Err(undefined(text.trim(), &place, seen));
+                let bytes = spot.offset..spot.offset + text.len();
+                let part = if missing::is_chain(text.trim()) { None } else { undefined_part(bytes, spot, seen) };
+                return Err(part.unwrap_or_else(|| undefined(text.trim(), &place, seen)));
             }
             Ok(value)
         });

@@ -88,7 +88,7 @@ impl Shelf {
     pub(super) fn searched(&self) -> String {
         let folders: Vec<String> = self.folders.iter().map(|folder| folder.display().to_string()).collect();
         if folders.is_empty() {
-            return "templates can only include files when they are files themselves, or in a playbook".to_owned();
+            return "only template files and templates in a playbook can include files".to_owned();
         }
         format!("searched {}", folders.join(" and "))
     }

@@ -169,7 +169,9 @@ pub(super) fn split(
 pub(super) fn padded(text: &str, name: &str, args: &[Value]) -> Result<Value, Error> {
     let (width, fill): (usize, Option<&str>) = from_args(args)?;
     let mut fill = fill.unwrap_or(" ").chars();
-    let (Some(fill), None) = (fill.next(), fill.next()) else { return Err(wrong("the filling must be one character")) };
+    let (Some(fill), None) = (fill.next(), fill.next()) else {
+        return Err(wrong("the fill character must be a single character"));
+    };
     if width > PADDED {
         return Err(wrong("the width is above 1,048,576"));
     }

@@ -34,13 +34,18 @@ pub(super) fn part(chain: &str, root: &Value) -> Option<(String, Vec<String>)> {
     None
 }
 
-/// Returns the expression in braces around these bytes, or the whole text.
-pub(super) fn expression(text: &str, around: Range<usize>) -> &str {
+/// Returns the bytes of the expression in braces around these bytes, or of the whole text. An `if` or `elif` before it is left out.
+pub(super) fn expression(text: &str, around: Range<usize>) -> Range<usize> {
     let before = text.get(..around.start).unwrap_or_default();
     let start = ["{{", "{%"].iter().filter_map(|open| before.rfind(open)).max().map_or(0, |at| at + 2);
     let rest = text.get(around.end..).unwrap_or_default();
     let end = ["}}", "%}"].iter().filter_map(|close| rest.find(close)).min().map_or(text.len(), |at| around.end + at);
-    text.get(start..end).unwrap_or(text).trim_matches([' ', '-', '+', '\n'])
+    let blanks = [' ', '-', '+', '\n'];
+    let inner = text.get(start..end).unwrap_or_default().trim_end_matches(blanks);
+    let end = start + inner.len();
+    let inner = inner.trim_start_matches(blanks);
+    let inner = ["if ", "elif "].iter().find_map(|word| inner.strip_prefix(word)).unwrap_or(inner);
+    end - inner.len()..end
 }
 
 /// Returns the chain that is the input of the filter whose name begins at this byte.

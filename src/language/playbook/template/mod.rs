@@ -21,6 +21,7 @@ mod missing;
 mod native;
 mod output;
 mod paper;
+mod parts;
 mod plain;
 mod plugins;
 mod questions;
@@ -198,8 +199,11 @@ impl Templates {
     /// # Errors
     /// Those of [`Templates::holds`].
     pub fn evaluate(&self, expression: &Expression, scope: &dyn Scope) -> Result<Value, Problem> {
-        let value = self::expression(&Frame::new(self.env, scope), expression).map_err(problem)?;
-        json(&value, &expression.place)
+        let frame = Frame::new(self.env, scope);
+        let value = self::expression(&frame, expression).map_err(problem)?;
+        let Expression { place, text } = expression;
+        json(&value, place)
+            .map_err(|vague| frame.undefined_in_text(text, place, !is_template(text)).map_or(vague, problem))
     }
 
     /// Returns the value of a node with all its templates rendered, including those in keys of mappings.
@@ -211,8 +215,10 @@ impl Templates {
     /// # Errors
     /// Those of [`Templates::holds`].
     pub fn value(&self, node: &Node, scope: &dyn Scope) -> Result<Value, Problem> {
-        let value = Frame::new(self.env, scope).node(&self.vault.opened(node)).map_err(problem)?;
-        json(&value, &node.place)
+        let frame = Frame::new(self.env, scope);
+        let node = self.vault.opened(node);
+        let value = frame.node(&node).map_err(problem)?;
+        json(&value, &node.place).map_err(|vague| frame.undefined_in(&node).map_or(vague, problem))
     }
 
     /// Renders the templates in a text; the result is always text.

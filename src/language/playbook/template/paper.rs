@@ -32,7 +32,7 @@ pub(super) fn faults(text: &str, spot: Spot<'_>, bare: bool, ansible: &Ansible) 
     {
         let problem =
             Problem::new(&spot.place(name.range.clone()), format!("quorate's templates lack `{}`", name.text));
-        return vec![problem.help(format!("Ansible has it: ansible-core can render the template, but {why}"))];
+        return vec![problem.help(format!("this needs ansible-core, but {why}"))];
     }
     let others = foreign(&cut).into_iter();
     let unknown =

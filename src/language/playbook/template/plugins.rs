@@ -244,9 +244,9 @@ impl Sort {
 
     pub(super) fn problem(self, place: &Place, name: &str, ansible: &Ansible) -> Problem {
         let (known, help) = match self {
-            Self::Filter => (FILTERS, "templates have the filters of Jinja and Ansible, and few from collections"),
+            Self::Filter => (FILTERS, "templates have the filters of Jinja and Ansible, and a few from collections"),
             Self::Test => (TESTS, "templates have the tests of Jinja and Ansible, none from collections"),
-            Self::Lookup => (lookups::NAMES, "templates have the lookups of Ansible, and few from collections"),
+            Self::Lookup => (lookups::NAMES, "templates have the lookups of Ansible, and a few from collections"),
         };
         let problem = Problem::new(place, format!("there is no {} `{name}`", self.word()));
         let near = nearest(name, known.iter().copied()).filter(|_| !name.contains('.'));
@@ -258,7 +258,7 @@ impl Sort {
         let why = ansible.find(self.kind(), name, &[], &[]).err();
         problem.help(match (near, why) {
             (Some(near), Some(why)) => {
-                format!("{near} Your own {}s, and those of Ansible, need ansible-core: {why}", self.word())
+                format!("{near} Other {}s need ansible-core, but {why}", self.word())
             }
             (Some(near), None) => near,
             (None, _) => missing::help(ansible, self.kind(), name),

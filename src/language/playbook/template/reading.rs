@@ -8,7 +8,7 @@ use std::ops::{Deref, Range};
 use std::sync::{Arc, LazyLock, OnceLock};
 
 use minijinja::value::Value;
-use minijinja::{Environment, Error, Expression, Template};
+use minijinja::{Environment, Error, ErrorKind, Expression, Template};
 use quick_cache::sync::Cache;
 use quick_cache::{Equivalent, Weighter};
 
@@ -170,7 +170,7 @@ impl Reading {
             let rewritten = rewritten(&self.text, &cut, manner);
             // Within braces, the engine notices itself that the end is missing.
             let strange = if self.bare { Strange::find(&cut) } else { None };
-            Form { rewritten, bare: self.bare, strange, compiled: OnceLock::new() }
+            Form { rewritten, bare: self.bare, strange, operator: Strange::operator(&cut), compiled: OnceLock::new() }
         })
     }
 
@@ -209,6 +209,8 @@ pub(super) struct Form {
     bare: bool,
     /// A character that the engine may overlook in an expression without braces.
     strange: Option<Strange>,
+    /// An operator of another language, which is the reason if the engine refuses the text.
+    operator: Option<Strange>,
     /// What [`ENGINE`] made of it; `None` if it refuses the text. It then says why when it is asked again.
     compiled: OnceLock<Option<Compiled>>,
 }
@@ -252,7 +254,17 @@ impl Form {
         if is_usual(env) && self.compiled().is_some() {
             return None;
         }
-        if self.bare { env.compile_expression_owned(text.clone()).err() } else { env.template_from_str(text).err() }
+        let error = if self.bare {
+            env.compile_expression_owned(text.clone()).err()
+        } else {
+            env.template_from_str(text).err()
+        };
+        error.map(|error| self.explained(error))
+    }
+
+    /// Replaces a syntax error with the operator that has caused it, if there is one.
+    fn explained(&self, error: Error) -> Error {
+        self.operator.as_ref().filter(|_| error.kind() == ErrorKind::SyntaxError).map_or(error, Strange::error)
     }
 
     /// Evaluates the text as an expression.
@@ -262,7 +274,10 @@ impl Form {
         }
         match self.compiled().filter(|_| is_usual(env)) {
             Some(Compiled::Expression(expression)) => expression.eval(context),
-            _ => env.compile_expression_owned(self.rewritten.text.clone())?.eval(context),
+            _ => env
+                .compile_expression_owned(self.rewritten.text.clone())
+                .map_err(|error| self.explained(error))?
+                .eval(context),
         }
     }
 
@@ -272,7 +287,11 @@ impl Form {
             Some(Compiled::Template(template)) => {
                 template.borrow_dependent().render_captured_to(context, output).map(drop)
             }
-            _ => env.template_from_str(&self.rewritten.text)?.render_captured_to(context, output).map(drop),
+            _ => env
+                .template_from_str(&self.rewritten.text)
+                .map_err(|error| self.explained(error))?
+                .render_captured_to(context, output)
+                .map(drop),
         }
     }
 

@@ -5,12 +5,26 @@ use std::ops::Range;
 
 use minijinja::{Error, ErrorKind};
 
-use super::tokens::{Kind, Token};
+use super::tokens::{Kind, Token, is_keyword};
 
 /// All signs of expressions.
 const SIGNS: [&str; 25] = [
     "+", "-", "*", "**", "/", "//", "%", "~", "<", ">", "<=", ">=", "==", "!=", "=", ".", ",", ":", "|", "(", ")", "[",
     "]", "{", "}",
+];
+
+/// Operators of other languages, each with Jinja's form. One that begins with another comes before it.
+const FOREIGN: [(&str, &str); 10] = [
+    ("&&", "and"),
+    ("||", "or"),
+    ("===", "=="),
+    ("!==", "!="),
+    ("<>", "!="),
+    ("=>", ">="),
+    ("=<", "<="),
+    ("=~", "is search(PATTERN)"),
+    ("=", "=="),
+    ("!", "not"),
 ];
 
 /// A character that does not belong there.
@@ -49,10 +63,52 @@ impl Strange {
         })
     }
 
+    /// Finds the first operator that other languages have and Jinja lacks. It explains a syntax error better than the engine does.
+    pub(super) fn operator(tokens: &[Token<'_>]) -> Option<Self> {
+        // Whether each open bracket begins the arguments of a call.
+        let mut calls = Vec::new();
+        let mut assigns = false;
+        for (at, token) in tokens.iter().enumerate() {
+            let next = tokens.get(at + 1);
+            match (token.kind, token.text) {
+                (Kind::Begin, text) => {
+                    assigns = text.starts_with("{%") && !next.is_some_and(|word| matches!(word.text, "if" | "elif"));
+                    calls.clear();
+                }
+                (Kind::Sign, "(" | "[" | "{") => calls.push(token.text == "(" && follows_name(tokens, at)),
+                (Kind::Sign, ")" | "]" | "}") => drop(calls.pop()),
+                (Kind::Sign, "=") if assigns || calls.last() == Some(&true) => {}
+                (Kind::Sign, _) => {
+                    if let Some(found) = Self::foreign(token, next) {
+                        return Some(found);
+                    }
+                }
+                _ => {}
+            }
+        }
+        None
+    }
+
+    /// Returns the operator that begins with this sign, if Jinja writes it in another way.
+    fn foreign(sign: &Token<'_>, next: Option<&Token<'_>>) -> Option<Self> {
+        let next = next.filter(|next| next.range.start == sign.range.end);
+        let written = format!("{}{}", sign.text, next.map_or("", |next| next.text));
+        let is_written = |own: &str| own == written || own == sign.text;
+        let (operator, instead) = FOREIGN.iter().find(|(own, _)| is_written(own))?;
+        let range = sign.range.start..sign.range.start + operator.len();
+        Some(Self { range, message: format!("`{operator}` has no meaning here: write `{instead}`") })
+    }
+
     /// Returns the error that the engine should have had.
     pub(super) fn error(&self) -> Error {
         Error::new(ErrorKind::SyntaxError, self.message.clone()).with_source(self.clone())
     }
+}
+
+/// Whether a name that is not a keyword comes before this token.
+fn follows_name(tokens: &[Token<'_>], at: usize) -> bool {
+    at.checked_sub(1)
+        .is_some_and(|last| tokens.get(last).is_some_and(|token| token.kind == Kind::Name) && !is_keyword(tokens, last))
 }
 
 /// Whether a literal ends with the quote that begins it.

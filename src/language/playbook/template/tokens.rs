@@ -111,6 +111,21 @@ pub(super) fn single_expression(text: &str) -> Option<Range<usize>> {
     (inner == 2).then_some(begin.range.end..end.range.start)
 }
 
+/// Returns the bytes inside each `{{ }}` of a text, or with `bare` all of them.
+pub(super) fn expressions(text: &str, bare: bool) -> Vec<Range<usize>> {
+    if bare {
+        return std::iter::once(0..text.len()).collect();
+    }
+    let tokens = tokens(text, false);
+    let begins = tokens.iter().filter(|token| token.kind == Kind::Begin);
+    let ends = tokens.iter().filter(|token| token.kind == Kind::End);
+    begins
+        .zip(ends)
+        .filter(|(begin, _)| begin.text.starts_with("{{"))
+        .map(|(begin, end)| begin.range.end..end.range.start)
+        .collect()
+}
+
 /// Returns whether a template has text outside all blocks, so that it outputs a text whatever its variables are.
 pub(super) fn is_always_text(tokens: &[Token<'_>]) -> bool {
     let mut depth = 0_usize;

@@ -54,7 +54,7 @@ fn everything_wrong_with_a_description_is_reported_with_its_place() {
         ("web: {unit: x, ask: y, url: z}", "guards.yml:1:29: a guard has either `ask` or `url`"),
         ("web: {unit: [], ask: y}", "guards.yml:1:13: `unit` is empty"),
         ("web: {unit: x, ask: [y]}", "guards.yml:1:21: `ask` must be text, found a list"),
-        ("web: {unit: x, ask: y, healthy: 'a ='}", "guards.yml:1:36: template: unexpected input after expression"),
+        ("web: {unit: x, ask: y, healthy: 'a ='}", "guards.yml:1:36: template: `=` has no meaning here: write `==`"),
         (
             "web: {unit: x, ask: y, healthy: {}}",
             "guards.yml:1:33: expected an expression as in `when`, found a mapping",

@@ -100,7 +100,7 @@ fn minus(a: &Value, b: &Value) -> Result<Value, Error> {
     }
     match (f64::try_from(a.clone()), f64::try_from(b.clone())) {
         (Ok(a), Ok(b)) => Ok(Value::from(a - b)),
-        _ => Err(wrong(format!("{} and {} have no difference", a.kind(), b.kind()))),
+        _ => Err(wrong(format!("{} and {} cannot be subtracted", a.kind(), b.kind()))),
     }
 }
 

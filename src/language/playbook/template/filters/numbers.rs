@@ -179,7 +179,7 @@ fn random(
     options.assert_all_used()?;
     let mut chance = chance(seed.filter(|seed| !seed.is_none()).as_ref())?;
     if known(value)?.kind() == ValueKind::Number {
-        let end = u64::try_from(value.clone()).map_err(|_| wrong("random takes a whole number from 0 on"))?;
+        let end = u64::try_from(value.clone()).map_err(|_| wrong("random takes a whole number of 0 or more"))?;
         let (start, step) = (start.unwrap_or(0), step.unwrap_or(1).max(1));
         return match end.saturating_sub(start).div_ceil(step) {
             0 => Err(wrong("random: there is no number to choose")),

@@ -48,7 +48,7 @@ fn parameters(term: &str, options: &Map<String, Json>) -> Result<(String, Map<St
     options.extend(pairs.into_iter().map(|(key, value)| (key, Json::from(value))));
     let path = if path.is_empty() { first.to_owned() } else { format!("{first} {path}") };
     if !term.starts_with(&path) {
-        return Err("options must stand behind the path".into());
+        return Err("options must follow the path".into());
     }
     Ok((path, options))
 }

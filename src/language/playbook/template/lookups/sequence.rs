@@ -89,7 +89,7 @@ impl Sequence {
             return Err("the end is before the start: to count backwards, `stride` must be negative".into());
         }
         if stride < 0 && end > start {
-            return Err("the end is behind the start: to count forwards, `stride` must be positive".into());
+            return Err("the end is after the start: to count forwards, `stride` must be positive".into());
         }
         if end.abs_diff(start) / stride.unsigned_abs() >= ITEMS {
             return Err(format!("more than {ITEMS} items").into());

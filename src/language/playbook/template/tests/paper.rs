@@ -18,8 +18,7 @@ fn reports_malformed_text_with_its_place() {
 
 #[test]
 fn says_what_only_an_installed_ansible_core_can_render() {
-    let method =
-        "site.yml:1:6: quorate's templates lack `translate` (Ansible has it: ansible-core can render the template, but";
+    let method = "site.yml:1:6: quorate's templates lack `translate` (this needs ansible-core, but";
     assert!(
         faults("{{ a.translate(b) }}", false)[0].starts_with(method),
         "{:?}",
@@ -36,16 +35,10 @@ fn says_how_to_get_the_filters_tests_and_lookups_that_only_ansible_has() {
     for text in ["a | site_motd", "a is community.general.fqdn_valid", "lookup('community.general.merge_variables', a)"]
     {
         let said = help(text);
-        assert!(
-            said.starts_with("quorate does not have it, and needs ansible-core to run it: /no/such/python"),
-            "{said}"
-        );
+        assert!(said.starts_with("this needs ansible-core, but /no/such/python"), "{said}");
     }
     let said = help("a | uper");
-    assert!(
-        said.starts_with("did you mean `upper`? Your own filters, and those of Ansible, need ansible-core:"),
-        "{said}"
-    );
+    assert!(said.starts_with("did you mean `upper`? Other filters need ansible-core, but"), "{said}");
 }
 
 #[test]
@@ -55,7 +48,7 @@ fn reports_unknown_filters_tests_and_lookups() {
             "{{ a | b | uper }}",
             false,
             vec![
-                "site.yml:1:8: there is no filter `b` (templates have the filters of Jinja and Ansible, and few from collections)",
+                "site.yml:1:8: there is no filter `b` (templates have the filters of Jinja and Ansible, and a few from collections)",
                 "site.yml:1:12: there is no filter `uper` (did you mean `upper`?)",
             ],
         ),
@@ -85,7 +78,7 @@ fn reports_unknown_filters_tests_and_lookups() {
             "a | community.general.dict",
             true,
             vec![
-                "site.yml:1:5: there is no filter `community.general.dict` (templates have the filters of Jinja and Ansible, and few from collections)",
+                "site.yml:1:5: there is no filter `community.general.dict` (templates have the filters of Jinja and Ansible, and a few from collections)",
             ],
         ),
         ("lookup('piep', 'id')", true, vec!["site.yml:1:9: there is no lookup `piep` (did you mean `pipe`?)"]),
@@ -93,7 +86,7 @@ fn reports_unknown_filters_tests_and_lookups() {
             "lookup('amazon.aws.secret', 'x')",
             true,
             vec![
-                "site.yml:1:9: there is no lookup `amazon.aws.secret` (templates have the lookups of Ansible, and few from collections)",
+                "site.yml:1:9: there is no lookup `amazon.aws.secret` (templates have the lookups of Ansible, and a few from collections)",
             ],
         ),
     ] {
@@ -107,7 +100,7 @@ fn renders_what_needs_no_variables() {
         ("{{ 'a' * 10 ** 9 }}", false, "more work"),
         ("{% for i in range(100000) %}{% for j in range(100000) %}x{% endfor %}{% endfor %}", false, "more work"),
         ("{% macro a() %}{{ a() }}{% endmacro %}{{ a() }}", false, "recursion"),
-        ("''.__class__", true, "undefined"),
+        ("''.__class__", true, "`''.__class__` is not defined"),
         ("'x' | from_json", true, "not JSON"),
     ] {
         assert!(faults(text, bare).join("\n").contains(part), "{text}: {:?}", faults(text, bare));
@@ -165,4 +158,27 @@ fn suggests_only_existing_names() {
 fn knows_where_a_name_is_used_first() {
     let text = "data: {{ 'data' }} {{ x.data }} {{ data }}";
     assert_eq!(Templates::new().place_of("data", text, &place(text), false).to_string(), "site.yml:1:36");
+}
+
+#[test]
+fn an_operator_of_another_language_is_named_with_its_replacement() {
+    for (expression, said) in [
+        ("os = 'Debian'", "`=` has no meaning here: write `==`"),
+        ("a and (b=1)", "`=` has no meaning here: write `==`"),
+        ("a | f(b=1) = 2", "`=` has no meaning here: write `==`"),
+        ("a && b", "`&&` has no meaning here: write `and`"),
+        ("a || b", "`||` has no meaning here: write `or`"),
+        ("!a", "`!` has no meaning here: write `not`"),
+        ("a === b", "`===` has no meaning here: write `==`"),
+        ("a !== b", "`!==` has no meaning here: write `!=`"),
+        ("a <> b", "`<>` has no meaning here: write `!=`"),
+        ("a => b", "`=>` has no meaning here: write `>=`"),
+    ] {
+        let in_if = format!("{{% set c = 1 %}}{{% if {expression} %}}{{% endif %}}");
+        for (text, bare) in [(expression, true), (&format!("{{{{ {expression} }}}}"), false), (&in_if, false)] {
+            assert!(faults(text, bare)[0].contains(said), "{text}: {:?}", faults(text, bare));
+        }
+    }
+    assert!(faults("a = 1", true)[0].starts_with("site.yml:1:3: "));
+    assert!(!faults("{% set a = dict(b=1) %}{{ a | sort(reverse=true) c }}", false)[0].contains("`=`"));
 }

@@ -93,11 +93,36 @@ fn the_missing_part_is_named() {
         ("{{ foo.nope | int }}", "`foo.nope` is not defined"),
         ("{{ 1 ~ (foo['nope'] | regex_replace('a', 'b')) }}", "`foo['nope']` is not defined"),
         ("x{% for i in [foo] %}{{ i.nope }}{% endfor %}", "`i.nope` is not defined"),
-        ("{{ [] | first }}", "undefined value in `[] | first`"),
+        ("{{ [] | first }}", "`[] | first` is not defined: the list is empty"),
+        ("a{{ l | select('gt', 9) | last | int }}", "`l | select('gt', 9) | last` is not defined: the list is empty"),
+        ("{{ nope | default({}) | combine({'k': foo.json.health}) }}", "`foo.json` is not defined"),
+        ("{{ nope | default({}) | combine({'k': foo.json}) | to_json }}", "`foo.json` is not defined"),
+        ("{{ (foo.x if foo.x is defined else [foo.y]) | to_json }}", "`foo.y` is not defined"),
+        ("{{ [foo.a | default(foo.x), foo.y] | to_json }}", "`foo.y` is not defined"),
+        ("{{ (people | first).nope }}", "`(people | first).nope` is not defined"),
+        ("{% if [foo.y] | to_json %}{% endif %}", "`foo.y` is not defined"),
         ("x{% for i in [foo] %}{{ i.nope | int }}{% endfor %}", "undefined value in `i.nope | int`"),
     ] {
         assert_eq!(text(template, &vars).map_err(|problem| problem.message).unwrap_err(), message, "{template}");
     }
+}
+
+#[test]
+fn the_undefined_part_of_a_list_or_a_mapping_is_named() {
+    let vars = sample().source("holed", &json!("{{ [1, foo.deep] }}"));
+    for (template, part, message) in [
+        ("{{ {'k': foo.json} }}", "foo.json", "`foo.json` is not defined"),
+        ("{{ {} | combine({'k': [foo.a, nope]}) }}", "nope", "`nope` is not defined"),
+        ("{{ {'k': [] | first} }}", "[] | first", "`[] | first` is not defined: the list is empty"),
+        ("{{ {'k': holed} }}", "foo.deep", "`foo.deep` is not defined"),
+    ] {
+        let node = Node::new(&place(template), NodeValue::String(template.to_owned(), ScalarStyle::Quoted));
+        let problem = Templates::new().value(&node, &vars).unwrap_err();
+        assert_eq!(problem.message, message, "{template}");
+        assert_eq!(&problem.place.source.text[problem.place.start..problem.place.end], part);
+    }
+    assert_eq!(eval("[foo.a, foo.b]", &vars).unwrap_err().message, "`foo.b` is not defined");
+    assert_eq!(eval("holed[0]", &vars).unwrap(), json!(1));
 }
 
 #[test]
