@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::events::{Fault, Kind};
+use crate::events::{Cause, Fault, Kind};
 use crate::packages::installer::text;
 use crate::remote::{Ran, RunOptions};
 use crate::{Call, Failure};
@@ -13,6 +13,9 @@ use super::packages::Packages;
 
 /// How long one update may take: a slow mirror, and many lists.
 const LONGEST: Duration = Duration::from_secs(3600);
+
+/// Why the lists are updated although the task does not ask for it.
+const MISSING: &str = "updating the package lists, because /var/lib/apt/lists is missing";
 
 /// Whether the task asks for an update.
 pub(super) fn is_wanted(call: &Call<'_>) -> bool {
@@ -33,10 +36,20 @@ pub(super) async fn update(call: &Call<'_>, host: &Packages) -> Result<Option<bo
         return Ok(None);
     }
     if call.change.is_some() {
-        refresh(call).await?;
+        if !due {
+            // The task has not asked for this, and it may take long.
+            let (host, act, text) = (call.host.to_owned(), "apt".to_owned(), MISSING.to_owned());
+            (call.say)(Kind::Progress { host, act, text, done: None, total: None })?;
+        }
+        let refreshed = refresh(call).await;
+        refreshed.map_err(|failure| if due { failure } else { failure.amended(with_reason) })?;
         return Ok(Some(due));
     }
     Ok(due.then_some(true))
+}
+
+fn with_reason(cause: &mut Cause) {
+    cause.notes.push(format!("quorate was {MISSING}"));
 }
 
 /// Updates the lists, as often as the task allows.

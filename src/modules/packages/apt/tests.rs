@@ -56,3 +56,26 @@ async fn names_that_apt_would_take_as_options_are_refused() {
         assert!(failure.msg.contains("invalid package spec"), "{}", failure.msg);
     }
 }
+
+/// Updates the lists of a host that has none.
+struct WithoutLists;
+
+impl Module for WithoutLists {
+    fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
+        Box::pin(async move { lists::update(&call, &Packages::default()).await.map(|_| Outcome::default()) })
+    }
+}
+
+#[tokio::test]
+async fn an_update_that_the_task_has_not_asked_for_says_why() {
+    let row = Row { module: Some(&WithoutLists), ..ROW };
+    let why = "because /var/lib/apt/lists is missing";
+    for (update, says) in [("no", true), ("yes", false)] {
+        let bench = bench();
+        bench.program("apt-get", "#!/bin/sh\nexit 100\n");
+        let failure =
+            bench.fails(&row, &format!("{{name: one, update_cache: {update}, update_cache_retries: 1}}")).await;
+        assert_eq!(failure.msg.contains(why), says, "{}", failure.msg);
+        assert_eq!(format!("{:?}", bench.said.lock().unwrap()).contains(why), says);
+    }
+}
