@@ -42,7 +42,7 @@ fn nothing_is_stopped_when_another_member_goes_down_while_the_host_prepares() {
     let refused = run.end();
     refused.ended(11);
     assert_eq!(transaction.outcome(), "refused", "{}", refused.text);
-    refused.mentions(&[&format!("{other} did not answer in full")]);
+    refused.mentions(&[&format!("{other} is down: ")]);
     let down: Vec<String> =
         control.lab.status().into_iter().filter(|member| member.pid.is_none()).map(|member| member.host).collect();
     assert_eq!(down, std::slice::from_ref(&other));

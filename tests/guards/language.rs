@@ -100,5 +100,5 @@ fn a_member_that_gave_its_data_to_a_restarted_one_gets_time_to_catch_up() {
         delegate_to: patroni3\n    when: inventory_hostname == 'patroni1'\n";
     with(&cluster, keys, &["run", &cluster.file("donor.yml", playbook)])
         .ended(0)
-        .mentions(&["patroni3: the command ended with exit code 1", "3 of 3 members serving"]);
+        .mentions(&["patroni3 is not healthy: the command ended with exit code 1", "3 of 3 members serving"]);
 }

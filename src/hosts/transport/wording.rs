@@ -13,7 +13,7 @@ impl ExecError {
                 (None, format!("no answer from {host} within {} s", deadline.as_secs_f32()))
             }
             Self::BecomeRefused { host } => (Some(host), "the become password was refused".to_owned()),
-            Self::TunnelRefused { host, to, detail } => (Some(host), format!("no tunnel to {to}: {detail}")),
+            Self::TunnelRefused { host, to, detail } => (Some(host), format!("cannot connect to {to}: {detail}")),
             Self::Local { host, detail } => (Some(host), detail.clone()),
         }
     }

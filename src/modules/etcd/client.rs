@@ -72,7 +72,7 @@ pub(super) struct ClientTls {
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ClientError {
     /// No HTTP answer.
-    #[error("{}: {}", .0.url, .0.text)]
+    #[error("{}", without_request(.0))]
     Http(Box<HttpError>),
     /// The answer is not valid.
     #[error(transparent)]
@@ -97,6 +97,15 @@ pub(super) enum ClientError {
         /// The value that was found.
         found: String,
     },
+}
+
+/// Describes a failed request without its path: the reason is the same for every request to the member.
+fn without_request(error: &HttpError) -> String {
+    match error.kind {
+        // These name the address or the host themselves.
+        HttpErrorKind::Refused | HttpErrorKind::Lost(_) => error.text.clone(),
+        _ => format!("{}: {}", error.url.split('/').take(3).collect::<Vec<_>>().join("/"), error.text),
+    }
 }
 
 impl ClientError {
@@ -452,5 +461,22 @@ impl Client {
     pub(super) async fn keys(&self, deadline: Duration) -> Result<(KeyCount, u64), ClientError> {
         let answer = self.ask("/v2/keys/?recursive=true&sorted=false", deadline, STORE_CAP).await?;
         Ok((etcd_rules::count_keys(answer.status, &answer.body)?, header(&answer, "X-Etcd-Index", 10)?))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failed_request_names_the_address_once_and_no_path() {
+        let said = |kind, text: &str| {
+            let url = "http://10.0.0.1:2379/v3/maintenance/status".to_owned();
+            let error =
+                HttpError { host: "h1".to_owned(), method: "POST".to_owned(), url, kind, text: text.to_owned() };
+            ClientError::Http(Box::new(error)).to_string()
+        };
+        assert_eq!(said(HttpErrorKind::Refused, "cannot connect to 10.0.0.1:2379"), "cannot connect to 10.0.0.1:2379");
+        assert_eq!(said(HttpErrorKind::Timeout, "no answer"), "http://10.0.0.1:2379: no answer");
     }
 }

@@ -131,7 +131,10 @@ async fn look(
             warn(ask.fleet, later, ask.say)?;
             (verdict::of(&view, host, true, verdict::permission_reason(&view, host, rank)), false)
         }
-        Err(reason) => (verdict::of(&view, host, false, reason.with_remedy()), reason.may_pass()),
+        Err(reason) => {
+            let may_pass = reason.may_pass();
+            (verdict::of(&view, host, false, view.cause_of(reason).with_remedy()), may_pass)
+        }
     };
     Ok((Choice { host: host.to_owned(), verdict, fault }, patience.is_over(&view, may_pass)))
 }

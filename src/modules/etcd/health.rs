@@ -121,7 +121,7 @@ fn goal_text(goal: Option<(u64, u64)>) -> String {
 
 fn verdict(view: &ClusterView, host: &str, goal: Option<(u64, u64)>) -> Result<(), String> {
     // This accepts downtime, because no member is stopped here; all of them must be healthy.
-    may_stop(view, host, true).map_err(|reason| reason.to_string())?;
+    may_stop(view, host, true).map_err(|reason| view.cause_of(reason).to_string())?;
     let Some(goal) = goal else { return Ok(()) };
     for (host, told) in &view.hosts {
         let Ok(member) = told else { continue };

@@ -65,7 +65,7 @@ pub use hop::{HopRefusal, judge, judge_down, may_be_left, refuses_risen};
 pub use key_hash::{HashBy, KeyHash, Sameness, hash_by, key_hash, key_hash_at, key_hash_of_tool, sameness};
 pub(crate) use membership::may_add;
 pub use membership::{Removal, RemovalRefusal, initial_cluster, may_remove};
-pub use not_now::NotNow;
+pub use not_now::{Absence, NotNow};
 pub(crate) use order::may_mend;
 pub use order::{Rank, next};
 pub use path::{ENABLE_V2, Missing, PathFault, Step, end_of_v2, path, path_down, serves_v2_if_told, stop_with_v2};

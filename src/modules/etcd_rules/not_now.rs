@@ -2,6 +2,18 @@
 
 use std::time::Duration;
 
+/// What is known about a member that has not answered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Absence {
+    /// Its own host shows that it does not run, or does not listen.
+    Down,
+    /// Its host is unreachable; the member may serve.
+    Unreachable,
+    /// The question did not get to it, or was rejected; the member may serve.
+    NotAsked,
+}
+
 /// Why a member must not be stopped now. A missing or incomplete answer is also a reason.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotNow {
@@ -20,11 +32,11 @@ pub enum NotNow {
         limit: Duration,
     },
     /// A member did not answer every request.
-    #[error("{host} did not answer in full: {reason}")]
+    #[error("{host} {reason}")]
     Silent {
         /// The host.
         host: String,
-        /// The reason.
+        /// The member's state and the reason for it, such as `is down: connection refused`.
         reason: String,
     },
     /// A member reports that it is unhealthy.
@@ -156,6 +168,19 @@ pub enum NotNow {
 }
 
 impl NotNow {
+    /// Returns the reason for a member that has not answered. It calls the member down only if that was observed.
+    pub(crate) fn silent(host: &str, absence: Option<Absence>, why: &str) -> Self {
+        let reason = match absence {
+            Some(Absence::Down) => format!("is down: {why}"),
+            // The errors of a login begin with that word, and may name the jump host after it.
+            Some(Absence::Unreachable) if why.starts_with("unreachable") => format!("is {why}"),
+            Some(Absence::Unreachable) => format!("is unreachable: {why}"),
+            Some(Absence::NotAsked) => format!("cannot be asked: {why}"),
+            None => format!("is not healthy: {why}"),
+        };
+        Self::Silent { host: host.to_owned(), reason }
+    }
+
     /// Returns the reason together with what would remove it.
     pub(crate) fn with_remedy(&self) -> String {
         let remedy = match self {

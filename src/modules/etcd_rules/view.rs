@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::alarm::Alarm;
 use super::answer::{Health, MemberEntry};
 use super::gateway::StoreState;
-use super::not_now::NotNow;
+use super::not_now::{Absence, NotNow};
 use super::raft_status::RaftStatus;
 use super::version::VersionAnswer;
 
@@ -70,6 +70,8 @@ pub struct ClusterView {
     pub hosts: BTreeMap<String, Result<MemberView, String>>,
     /// The hosts without a view because another member answers at their address; their own members may be healthy.
     pub misled: BTreeSet<String>,
+    /// What is known about the members without a view. A member that is not listed was asked, and its answer was late or not valid.
+    pub absent: BTreeMap<String, Absence>,
     /// How long the whole check took, and so the maximum age of an answer.
     pub took: Duration,
 }
@@ -85,6 +87,15 @@ impl ClusterView {
             return Vec::new();
         }
         self.hosts.iter().filter(|(_, told)| told.is_err()).map(|(host, _)| host.as_str()).collect()
+    }
+
+    /// Returns the reason to report. A member that hangs makes the whole check slow: then the member is what is wrong, not the check.
+    pub(crate) fn cause_of(&self, reason: NotNow) -> NotNow {
+        let silent = self.hosts.iter().find_map(|(host, answer)| Some((host, answer.as_ref().err()?)));
+        match (reason, silent) {
+            (NotNow::Stale { .. }, Some((host, why))) => NotNow::silent(host, self.absent.get(host).copied(), why),
+            (reason, _) => reason,
+        }
     }
 
     /// Returns the member list, preferably that of a member that serves; `None` if no member has answered.
@@ -183,7 +194,7 @@ fn alarm_of(host: &str, member: &MemberView) -> Option<NotNow> {
 fn sound(view: &ClusterView) -> Result<Told<'_>, NotNow> {
     let mut told = Vec::with_capacity(view.hosts.len());
     for (host, member) in &view.hosts {
-        let member = member.as_ref().map_err(|reason| NotNow::Silent { host: host.clone(), reason: reason.clone() })?;
+        let member = member.as_ref().map_err(|reason| NotNow::silent(host, view.absent.get(host).copied(), reason))?;
         let name = || member.name.clone();
         if let Some(alarm) = alarm_of(host, member) {
             return Err(alarm);

@@ -19,7 +19,7 @@ pub const ROW: Row = Row {
     returns: &[
         (
             "clusters",
-            "each with `name`, `problem`, and `members`: `host`, `unit`, `healthy`, `leader`, `may_stop`, `why` not or why, `stop_on_hold`, and the seconds that its `gate_stays`",
+            "each with `name`, `problem`, and `members`: `host`, `unit`, `healthy`, `leader`, `may_stop` and `why`, `stop_on_hold`, and the seconds that its `gate_stays`",
         ),
         ("doubts", "what the guards could not check"),
     ],

@@ -142,7 +142,7 @@ impl Link {
 /// Returns the reason for a refused channel (RFC 4254, 5.1), in words that a sysadmin knows.
 fn refusal(reason: &ChannelOpenFailure) -> String {
     match reason {
-        ChannelOpenFailure::ConnectFailed => "connection refused, or no such host, as seen from that host".to_owned(),
+        ChannelOpenFailure::ConnectFailed => "connection refused, or no such host".to_owned(),
         ChannelOpenFailure::AdministrativelyProhibited => {
             "forwarding is forbidden on that host (AllowTcpForwarding, AllowStreamLocalForwarding, PermitOpen)"
                 .to_owned()

@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 
-use crate::etcd::client::Client;
+use crate::etcd::client::{Client, ClientError};
 use crate::etcd::host::facts::{Facts, is_misled, is_not_asked};
 use crate::etcd::host::failures::{is_not_running, is_not_started, mark_not_running, without_host};
-use crate::etcd_rules::{self, ClusterView, MemberView, NotNow, may_stop};
+use crate::etcd_rules::{self, Absence, ClusterView, MemberView, NotNow, may_stop};
 use crate::events::Fault;
 use crate::guards::guard::shutdowns::{Stops, allow, unless_held};
 use crate::{Failure, Fleet, refused};
@@ -105,13 +105,16 @@ pub(crate) fn may_stop_from_now(fleet: &dyn Fleet) {
 struct MemberAnswer {
     host: String,
     view: Result<MemberView, Failure>,
+    /// What is known about a member without a view.
+    absence: Option<Absence>,
 }
 
 impl Look {
     fn of(answers: Vec<MemberAnswer>, took: Duration) -> Self {
         let mut look = Self::default();
         look.view.took = took;
-        for MemberAnswer { host, view } in answers {
+        for MemberAnswer { host, view, absence } in answers {
+            look.view.absent.extend(absence.map(|absence| (host.clone(), absence)));
             if let Err(failure) = &view {
                 look.note_failure(&host, failure);
             }
@@ -131,7 +134,7 @@ impl Look {
         if is_not_asked(failure) {
             self.not_asked.insert(host.to_owned());
         }
-        if failure.fault != Fault::Refused || is_misled(failure) || is_not_asked(failure) {
+        if is_unknown(failure) {
             self.unknown.insert(host.to_owned());
         }
     }
@@ -325,8 +328,11 @@ impl Survey {
     /// Queries a member through the host of another one.
     async fn ask_stranger(&self, name: &str, client: Option<&Client>) -> MemberAnswer {
         let view = view_from_afar(client).await;
-        let view = view.map_err(|why| self.stopped.get(name).cloned().unwrap_or_else(|| refused(name, why)));
-        MemberAnswer { host: name.to_owned(), view }
+        let stopped = self.stopped.get(name);
+        // Only the member's own host can show that it is down.
+        let absence = view.is_err().then_some(if stopped.is_some() { Absence::Down } else { Absence::NotAsked });
+        let view = view.map_err(|why| stopped.cloned().unwrap_or_else(|| refused(name, why)));
+        MemberAnswer { host: name.to_owned(), view, absence }
     }
 
     /// Looks until the host's member may stop, as long as the obstacle may pass; returns the look that allowed it.
@@ -393,7 +399,9 @@ impl Survey {
             let over = patience.is_over(&look.view, true) || begun.elapsed() > longest;
             match self.verdict(&look.view, host, accept_downtime, 1, None).await {
                 Ok(_) => return Ok(look.view),
-                Err(reason) if over || !reason.may_pass() => return Err(Box::new(Against { reason, look })),
+                Err(reason) if over || !reason.may_pass() => {
+                    return Err(Box::new(Against { reason: look.view.cause_of(reason), look }));
+                }
                 Err(_) => tokio::time::sleep(PAUSE).await,
             }
         }
@@ -451,20 +459,38 @@ impl Survey {
 
 /// Queries a member through its own host.
 async fn ask_on_host(host: &str, facts: &Result<Facts, Failure>) -> MemberAnswer {
-    let view = match facts {
-        Ok(facts) => facts.view().await,
-        Err(failure) => Err(failure.clone()),
+    let (view, is_out) = match facts {
+        Ok(facts) => {
+            let answer = facts.client.view().await;
+            let is_closed = answer.as_ref().is_err_and(ClientError::refused);
+            (facts.judged(answer).await, is_closed)
+        }
+        // Unless the failure is marked otherwise, the unit has no process.
+        Err(failure) => (Err(failure.clone()), true),
     };
-    MemberAnswer { host: host.to_owned(), view }
+    let absence = view.as_ref().err().and_then(|failure| absence_of(failure, is_out));
+    MemberAnswer { host: host.to_owned(), view, absence }
+}
+
+/// Returns what a failure on a member's own host shows. `is_out` says that no process, or no open port, was found.
+fn absence_of(failure: &Failure, is_out: bool) -> Option<Absence> {
+    if failure.fault == Fault::Unreachable {
+        return Some(Absence::Unreachable);
+    }
+    if is_unknown(failure) { Some(Absence::NotAsked) } else { is_out.then_some(Absence::Down) }
+}
+
+/// Whether a member may serve in spite of this failure.
+fn is_unknown(failure: &Failure) -> bool {
+    failure.fault != Fault::Refused || is_misled(failure) || is_not_asked(failure)
 }
 
 /// Returns the view that a client on another host gets, or why it gets none.
 async fn view_from_afar(client: Option<&Client>) -> Result<MemberView, String> {
-    let client =
-        client.ok_or("it has no address for clients that another host could ask; add its host to the inventory")?;
+    let client = client.ok_or("it has no client address that other hosts can reach; add its host to the inventory")?;
     client.view().await.map_err(|error| match error.refused() {
-        true => format!("it is not running, or {} cannot connect to {}", client.host(), client.url()),
-        false => error.to_string(),
+        true => format!("{} cannot connect to {}", client.host(), client.url()),
+        false => format!("{error} (asked from {})", client.host()),
     })
 }
 
@@ -486,7 +512,7 @@ async fn leaves(facts: &Facts, stops: Stops, gates: Option<&dyn Fleet>) -> Resul
             Ok(later) => Ok(later.map(|how| (host, how))),
             Err(how) => Err(NotNow::Leaves { host, how }),
         },
-        Err(error) => Err(NotNow::Silent { reason: without_host(&host, &error.into()), host }),
+        Err(error) => Err(NotNow::silent(&host, Some(Absence::NotAsked), &without_host(&host, &error.into()))),
     }
 }
 
@@ -538,11 +564,19 @@ mod tests {
         let not_asked = serde_json::Map::from_iter([(crate::NOT_ASKED.to_owned(), true.into())]);
         let failures = [
             ("h1", refused("h1", "stopped")),
-            ("h2", refused("h2", "no tunnel").with(not_asked)),
+            ("h2", refused("h2", "forwarding is forbidden").with(not_asked)),
             ("h3", Failure::lost("no route")),
         ];
-        let answers = failures.map(|(host, failure)| MemberAnswer { host: host.to_owned(), view: Err(failure) });
-        assert_eq!(Vec::from_iter(Look::of(answers.into(), Duration::ZERO).unknown), ["h2", "h3"]);
+        assert_eq!(absence_of(&refused("h4", "no answer within 3 s"), false), None);
+        let answers = failures.map(|(host, failure)| MemberAnswer {
+            host: host.to_owned(),
+            absence: absence_of(&failure, true),
+            view: Err(failure),
+        });
+        let look = Look::of(answers.into(), Duration::ZERO);
+        assert_eq!(Vec::from_iter(look.unknown), ["h2", "h3"]);
+        let absent = Vec::from_iter(look.view.absent.into_values());
+        assert_eq!(absent, [Absence::Down, Absence::NotAsked, Absence::Unreachable]);
     }
 
     /// Under load a member may miss a read now and then: that does not shorten the minute, but a member that stays away does.

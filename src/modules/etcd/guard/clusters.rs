@@ -37,7 +37,7 @@ pub(super) async fn clusters(request: &PermissionRequest<'_>) -> Vec<Cluster> {
             let small = around.voters() < 3;
             let may_stop = match around.survey.verdict(&view, host, small, 1, None).await {
                 Ok(_) => Ok(permission_reason(&view, host, Rank::Follower)),
-                Err(why) => stopped.ok_or_else(|| why.with_remedy()),
+                Err(why) => stopped.ok_or_else(|| view.cause_of(why).with_remedy()),
             };
             let unit =
                 request.known.iter().find(|on| on.host == *host).map(|on| on.units.join(", ")).unwrap_or_default();
@@ -77,7 +77,7 @@ async fn if_stopped(request: &PermissionRequest<'_>, host: &str) -> Option<Strin
 /// A member that cannot say which cluster it belongs to.
 fn alone(on: &OnHost, failure: &Failure, may_stop: Option<String>) -> Cluster {
     let not_asked = is_not_asked(failure) || is_lost(failure);
-    let health = Err(failure.cause.summary().to_string());
+    let health = Err(failure.cause.summary().without_host(&on.host).to_string());
     let may_stop =
         may_stop.ok_or_else(|| if not_asked { "it cannot be asked" } else { "it is not serving" }.to_owned());
     let host = on.host.clone();

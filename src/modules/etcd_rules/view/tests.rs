@@ -174,3 +174,29 @@ fn stops_when_the_leader_contradicts_a_member() {
     assert!(matches!(&found, NotNow::NotBorneOut { host, known: 3_999, .. } if host == "h3"), "{found}");
     assert!(found.may_pass());
 }
+
+#[test]
+fn a_refusal_begins_with_what_is_known_about_the_member() {
+    for (absence, why, said) in [
+        (Some(Absence::Down), "connection refused", "h3 is down: connection refused"),
+        (Some(Absence::Unreachable), "unreachable: no route", "h3 is unreachable: no route"),
+        (Some(Absence::Unreachable), "unreachable through b: no route", "h3 is unreachable through b: no route"),
+        (Some(Absence::Unreachable), "connection to h3 lost", "h3 is unreachable: connection to h3 lost"),
+        (Some(Absence::NotAsked), "h1 cannot connect to it", "h3 cannot be asked: h1 cannot connect to it"),
+        (None, "no answer within 3 s", "h3 is not healthy: no answer within 3 s"),
+    ] {
+        let mut view = cluster(3);
+        view.hosts.insert("h3".into(), Err(why.into()));
+        view.absent.extend(absence.map(|absence| ("h3".into(), absence)));
+        assert_eq!(may_stop(&view, "h1", false).unwrap_err().to_string(), said);
+    }
+}
+
+#[test]
+fn a_check_that_is_slow_because_a_member_hangs_names_that_member() {
+    let mut view = ClusterView { took: Duration::from_secs(6), ..cluster(3) };
+    let said = |view: &ClusterView| view.cause_of(may_stop(view, "h1", false).unwrap_err()).to_string();
+    assert!(said(&view).starts_with("checking the cluster took 6000 ms"));
+    view.hosts.insert("h3".into(), Err("no answer within 3 s".into()));
+    assert_eq!(said(&view), "h3 is not healthy: no answer within 3 s");
+}

@@ -14,6 +14,9 @@ use super::question::Secrets;
 use super::seen::{Life, Seat, Seen, Unmet};
 use super::{drain, units};
 
+/// Up to how many lines the first one stands for a whole answer.
+const SHORT: usize = 3;
+
 impl Member<'_> {
     /// Asks the member on this seat. One that does not answer counts as unhealthy.
     pub(super) async fn look(&self, seat: &Seat) -> Seen {
@@ -120,22 +123,58 @@ fn succeeded(answer: &Value, secrets: &Secrets) -> Result<(), String> {
     }
 }
 
-/// Returns the line of an answer that a condition is about, for messages: the one that starts most like a quoted text of the condition, or the first.
+/// Quotes the line of an answer that explains why a condition does not hold: the line that the condition is about, else the error, else the first
+/// line. Of a long answer that has succeeded, no line is quoted at random.
 fn said(answer: &Value, condition: &str, secrets: &Secrets) -> String {
-    if matches!(answer.get("status").and_then(Value::as_u64), Some(401 | 403)) {
+    let status = answer.get("status").and_then(Value::as_u64);
+    if matches!(status, Some(401 | 403)) {
         return " (the server refuses the login: check the guard's `user` and `password`, or `headers`)".to_owned();
     }
-    let likeness = |line: &&str| {
-        let quoted = condition.split(['\'', '"']).skip(1).step_by(2);
-        let same = quoted.map(|text| text.chars().zip(line.chars()).take_while(|(a, b)| a == b).count());
-        same.filter(|same| *same > 3).max()
-    };
-    let texts = ["stderr", "stdout", "content"].into_iter().filter_map(|name| answer.get(name)?.as_str());
-    let lines = texts.flat_map(str::lines).map(str::trim).filter(|line| !line.is_empty());
-    let line = lines.min_by_key(|line| std::cmp::Reverse(likeness(line)));
+    let errors = lines_of(answer, "stderr");
+    let output = [lines_of(answer, "stdout"), lines_of(answer, "content")].concat();
+    let has_failed = answer.get("rc").and_then(Value::as_i64).is_some_and(|rc| rc != 0) || status >= Some(400);
+    let first = output.first().copied().filter(|_| has_failed || output.len() <= SHORT);
+    let error = error_in(&errors).filter(|_| has_failed || output.is_empty());
+    let line = line_about(condition, &[output.as_slice(), errors.as_slice()].concat()).or(error).or(first);
     line.map_or_else(String::new, |line| {
-        format!(" (it said: {})", secrets.hide(line).chars().take(120).collect::<String>())
+        format!(" (it said: {})", secrets.hide(line).replace('\t', " ").chars().take(120).collect::<String>())
     })
+}
+
+fn lines_of<'a>(answer: &'a Value, field: &str) -> Vec<&'a str> {
+    let text = answer.get(field).and_then(Value::as_str).unwrap_or_default();
+    text.lines().map(str::trim).filter(|line| !line.is_empty()).collect()
+}
+
+/// Returns the line that has the first word of a quoted text in the condition, such as the name of a variable. Of several, the one that starts most like
+/// that text.
+fn line_about<'a>(condition: &str, lines: &[&'a str]) -> Option<&'a str> {
+    let condition = condition.replace("\\t", "\t");
+    let quoted: Vec<&str> = condition.split(['\'', '"']).skip(1).step_by(2).collect();
+    let scored = lines.iter().filter_map(|line| {
+        let same = quoted.iter().filter_map(|text| likeness(text, line)).max()?;
+        Some((same, *line))
+    });
+    scored.min_by_key(|(same, _)| std::cmp::Reverse(*same)).map(|(_, line)| line)
+}
+
+/// Returns with how many of a text's characters a line starts, if the line has the text's first word.
+fn likeness(text: &str, line: &str) -> Option<usize> {
+    let name = words(text).find(|word| word.len() > 3)?;
+    let same = text.chars().zip(line.chars()).take_while(|(a, b)| a == b).count();
+    words(line).any(|word| word == name).then_some(same)
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric() && c != '_')
+}
+
+/// Returns the error among the lines of standard error. Clients print warnings before it, and advice after it.
+fn error_in<'a>(lines: &[&'a str]) -> Option<&'a str> {
+    let has = |line: &str, word: &str| line.to_lowercase().contains(word);
+    let error = lines.iter().find(|line| has(line, "error"));
+    let other = lines.iter().find(|line| !has(line, "warning") && !has(line, "deprecated"));
+    error.or(other).or(lines.first()).copied()
 }
 
 #[cfg(test)]
@@ -150,6 +189,27 @@ mod tests {
         let of = |condition| said(&answer, condition, &Secrets::default());
         assert_eq!(of("'Mode: leader' in answer.stdout_lines"), " (it said: Mode: observer)");
         assert_eq!(of("answer.rc == 0"), " (it said: Version: 3)");
+    }
+
+    #[test]
+    fn no_unrelated_line_of_a_long_answer_is_quoted() {
+        let stdout =
+            "wsrep_local_state_uuid\t1-2\nwsrep_local_state\t2\nwsrep_local_state_comment\tDonor\nwsrep_ready\tOFF";
+        let answer = json!({ "rc": 0, "stdout": stdout, "stderr": "mysql: Deprecated program name" });
+        let of = |condition| said(&answer, condition, &Secrets::default());
+        assert_eq!(of("'wsrep_ready\tON' in answer.stdout_lines"), " (it said: wsrep_ready OFF)");
+        assert_eq!(of(r"answer.stdout is search('(?m)^wsrep_local_state\t4')"), " (it said: wsrep_local_state 2)");
+        assert_eq!(of("'wsrep_connected\tON' in answer.stdout_lines"), "");
+        assert_eq!(of("'Synced' in answer.stdout"), "");
+    }
+
+    #[test]
+    fn the_error_of_a_command_is_quoted_and_not_its_warning() {
+        for error in ["ERROR 2002 (HY000): no socket", "no socket"] {
+            let answer =
+                json!({ "rc": 1, "stderr": format!("[Warning] a password is insecure\n{error}\nsee the manual") });
+            assert_eq!(said(&answer, "answer.rc == 0", &Secrets::default()), format!(" (it said: {error})"));
+        }
     }
 
     #[test]

@@ -52,7 +52,7 @@ pub(super) fn compared(mut members: Vec<Seen>, may_rejoin: impl Fn(&Seen) -> boo
                     member.life = if size < 2 { Life::Broken } else { Life::Runs };
                 } else {
                     let why = format!(
-                        "it is not in one cluster with the others, and may lose what was written to it when it joins them; save that, then run with `-e {REJOIN}=true`"
+                        "it is not in one cluster with the others, and may lose its own writes when it joins them; save that data, then run with `-e {REJOIN}=true`"
                     );
                     member.needed = Some(Unmet { why, lasts: true });
                 }
@@ -142,6 +142,33 @@ fn sick(members: &[&Seen]) -> Option<String> {
     (!all.is_empty()).then(|| all.join("; "))
 }
 
+/// Says what is wrong with the unhealthy ones among these members, and then why. Those with the same state and reason are named together.
+fn in_the_way(members: &[&Seen]) -> Option<String> {
+    let mut sick: indexmap::IndexMap<String, Vec<String>> = indexmap::IndexMap::new();
+    for member in members {
+        if let Err(why) = &member.health {
+            sick.entry(state_of(member, why)).or_default().push(member.name());
+        }
+    }
+    let sentence = |(state, names): (String, Vec<String>)| {
+        format!("{} {} {state}", names.join(", "), if names.len() == 1 { "is" } else { "are" })
+    };
+    let all: Vec<String> = sick.into_iter().map(sentence).collect();
+    (!all.is_empty()).then(|| all.join("; "))
+}
+
+/// Returns the state of an unhealthy member, followed by the reason. A member is only called down if its own host shows that.
+fn state_of(member: &Seen, why: &str) -> String {
+    match member.lost.as_ref().map(|failure| failure.fault) {
+        // The errors of a login begin with that word, and may name the jump host after it.
+        Some(Fault::Unreachable) if why.starts_with("unreachable") => why.to_owned(),
+        Some(Fault::Unreachable) => format!("unreachable: {why}"),
+        Some(_) => format!("in an unknown state: {why}"),
+        None if member.life == Life::Down => format!("down: {why}"),
+        None => format!("not healthy: {why}"),
+    }
+}
+
 fn needed(member: &Seen, unmet: &Unmet) -> No {
     No::Needed(Unmet { why: format!("{}: {}", member.name(), unmet.why), lasts: unmet.lasts })
 }
@@ -153,7 +180,7 @@ pub(super) fn may_stop(members: &[Seen], on: &OnHost, stay: Option<Stay>) -> Res
     let count @ Count { all, must, left, .. } = Count::of(members, Some(on), stay);
     let is_small = count.is_small(stay);
     let own_sick = sick(&own);
-    let others_sick = sick(&others);
+    let others_sick = in_the_way(&others);
     if let Some(why) =
         own_sick.as_ref().filter(|_| own.iter().all(|member| member.life != Life::Runs && member.lost.is_none()))
     {
@@ -179,7 +206,7 @@ pub(super) fn may_stop(members: &[Seen], on: &OnHost, stay: Option<Stay>) -> Res
     if left < must && !is_small && costs {
         let text = format!("{left} of {all} members would stay, and {must} must");
         return Err(match others_sick.filter(|_| all - count.own >= must) {
-            Some(why) => No::Others(format!("{text}: {why}")),
+            Some(why) => No::Others(format!("{why}; {text}")),
             None => No::TooFew(format!("{text}; add members, or set the guard's `stay` to {}", all - count.own)),
         });
     }
@@ -311,6 +338,21 @@ mod tests {
     }
 
     #[test]
+    fn a_refusal_begins_with_what_is_known_about_the_others() {
+        let said = |members: &[Seen]| may_stop(members, &on("a"), None).unwrap_err().reason().to_owned();
+        assert_eq!(said(&members("hhd")), "c is down: out of sync");
+        assert_eq!(said(&members("hhdds")), "c, d are down: out of sync; e is not healthy: out of sync");
+        for (fault, why, expected) in [
+            (Fault::Unreachable, "unreachable: no route", "c is unreachable: no route"),
+            (Fault::HostKey, "unknown host key", "c is in an unknown state: unknown host key"),
+        ] {
+            let mut all = members("hhh");
+            all[2] = Seen::lost(&all[2].seat, crate::Failure::on(fault, "c", why));
+            assert_eq!(said(&all), expected);
+        }
+    }
+
+    #[test]
     fn only_voters_make_a_majority() {
         let may = |states| may_stop(&members(states), &on("a"), None).unwrap();
         assert_eq!(may("hho"), "2 of 2 voters healthy; 2 have no majority without one");
@@ -362,7 +404,7 @@ mod tests {
         let may = |states: &str, host: &str| may_stop(&members(states), &on(host), None);
         assert_eq!(may("lhh", "a").unwrap(), "the leader; 3 of 3 healthy, 2 remain, quorum is 2");
         assert!(may("hhhh", "b").is_ok());
-        assert!(matches!(may("hhs", "a"), Err(No::Others(why)) if why == "c: out of sync"));
+        assert!(matches!(may("hhs", "a"), Err(No::Others(why)) if why == "c is not healthy: out of sync"));
         assert!(matches!(may("hhhhs", "a"), Err(No::Others(_))), "even if the rest is a majority");
         assert!(matches!(may("hhs", "c"), Err(No::Itself(_))));
         assert!(matches!(may("nhh", "a"), Err(No::Needed(why)) if why.why == "a: a queue needs it"));

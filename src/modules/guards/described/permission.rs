@@ -174,7 +174,7 @@ impl Described {
                 // The command is made from an answer that a broken member has not given.
                 Err(failure) if failure.fault == Fault::Input => continue,
                 Err(failure) => (request.say)(Kind::Warning {
-                    text: format!("{}\nthe member is not healthy, so it stops without that", failure.msg),
+                    text: format!("{}\nthe member is not healthy, so it is stopped without being drained", failure.msg),
                 })?,
             }
             drained.push(seen.clone());

@@ -100,7 +100,7 @@ impl Seen {
 
     /// A member whose host does not answer.
     pub(super) fn lost(seat: &Seat, failure: Failure) -> Self {
-        let why = failure.cause.summary().to_string();
+        let why = failure.cause.summary().without_host(&seat.host).to_string();
         Self { health: Err(why), lost: Some(failure), ..Self::new(seat, seat.first_unit()) }
     }
 

@@ -128,13 +128,13 @@ impl Turn<'_> {
                 format!("{}; all {} members serve", unmet.why, self.members().count())
             }
             No::Others(why) if self.members().all(|seen| seen.life == Life::Runs && !seen.is_healthy()) => format!(
-                "{why}; no member counts as healthy: if the cluster works, correct the guard's question; if it does not, set `quorate_guard: none` for the repair"
+                "{why}; no member counts as healthy: if the cluster works, correct the guard's `ask`, `url` or `healthy`; if it does not, set `quorate_guard: none` for the repair"
             ),
             No::Others(why) if self.members().any(|seen| seen.seat.is_among(self.on) && !seen.is_healthy()) => format!(
-                "{why}; {} is not healthy either, but may still serve clients or have a vote: mend the others first, or set `quorate_guard: none` for the repair",
+                "{why}; {} is not healthy either, but may still serve clients or have a vote: repair the others first, or set `quorate_guard: none` for the repair",
                 self.on.host
             ),
-            No::Others(why) => format!("{why}; {} may stop once that is mended", self.on.host),
+            No::Others(why) => format!("{why}; {} may stop once that is fixed", self.on.host),
             other => other.reason().to_owned(),
         }
     }

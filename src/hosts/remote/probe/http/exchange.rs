@@ -162,7 +162,8 @@ fn message(request: &HttpRequest) -> Result<Request<Full<Bytes>>, Fault> {
 }
 
 pub(super) fn no_tunnel(error: ExecError) -> Fault {
-    let text = error.to_string();
+    // The request's own error names the host.
+    let (_, text) = error.host_and_what();
     let kind = match error {
         ExecError::TunnelRefused { .. } => HttpErrorKind::Refused,
         ExecError::Deadline { .. } => HttpErrorKind::Timeout,

@@ -96,7 +96,11 @@ impl Facts {
         Some(without_host(&self.host(), &failure))
     }
 
-    async fn judged(&self, told: Result<MemberView, ClientError>) -> Result<MemberView, Failure> {
+    /// Checks that an answer is that of the host's own member, or finds out why there is none.
+    ///
+    /// # Errors
+    /// As [`Facts::view`].
+    pub(crate) async fn judged(&self, told: Result<MemberView, ClientError>) -> Result<MemberView, Failure> {
         let view = match told {
             Ok(view) => view,
             Err(error) => return Err(self.why(error).await),
@@ -139,10 +143,7 @@ impl Facts {
                     ),
                 ));
             }
-            return refused(
-                &host,
-                format!("{}: connection refused: etcd is not running, or does not listen yet", self.client.url()),
-            );
+            return refused(&host, format!("connection refused: nothing listens at {}", self.client.url()));
         }
         // The first releases lack some of these requests; then the reason is the release, not the missing answer.
         let Ok(version) = self.client.version().await else { return refused(&host, error) };
@@ -185,13 +186,12 @@ impl Facts {
         )
     }
 
-    /// The refusal for a member without the gateway.
+    /// The refusal for a member without the gateway (seen in the lab 2026-11-27).
     fn without_gateway(&self, version: &Version) -> Failure {
         let place = self.flags.config_file().unwrap_or("its options");
         let what = format!(
             "etcd {version} runs without its gRPC gateway, through which quorate queries members of 3.x\n\
-             with a configuration file, 3.4 has it only if that contains `enable-grpc-gateway: true` (seen in the lab \
-             2026-11-27)\n\
+             with a configuration file, 3.4 has it only if that contains `enable-grpc-gateway: true`\n\
              set this in {place}, and restart the members by hand, one at a time"
         );
         refused(&self.host(), what)
