@@ -64,6 +64,20 @@ impl Site {
         self.playbook("etcd-restore.yml", &["-e", &backup, "-e", &confirm]).run()
     }
 
+    /// Runs a command that a message has advised; it must succeed.
+    #[track_caller]
+    fn follow(&self, advice: &str) {
+        let (_, command) = advice.split_once(" -i INVENTORY ").unwrap();
+        let words: Vec<&str> = advice.split(' ').skip(1).take(2).collect();
+        let run = Quorate::new(&self.lab, &words).hosts(&self.lab.inventory(), &self.lab.ssh_config());
+        let run = run.state(self.state.path()).with("--known-hosts", self.lab.known_hosts());
+        let run = match self.lab.become_password_file() {
+            Some(file) => run.with("--become-password-file", file),
+            None => run,
+        };
+        run.args(&command.split(' ').collect::<Vec<_>>()).run().ended(0);
+    }
+
     /// Returns the complete backups of a host, oldest first.
     fn backups(&self, host: &str) -> Vec<PathBuf> {
         let mut found: Vec<PathBuf> = self.runs().into_iter().map(|run| run.join(host)).collect();
@@ -151,8 +165,9 @@ fn a_stopped_cluster_is_restored_and_can_be_backed_up_and_restored_again() {
 
     site.restore(&backup, &id).ended(3).mentions(&["etcd3: etcd.service is active (running)"]);
     site.said("etcd1", "systemctl stop etcd");
-    site.restore(&backup, &id).ended(3).mentions(&["etcd2: etcd.service is active (running)"]);
-    site.stop();
+    let advice = "quorate exec etcd -i INVENTORY -b -e quorate_guard=none -- systemctl stop etcd.service";
+    site.restore(&backup, &id).ended(3).mentions(&["etcd2: etcd.service is active (running)", advice]);
+    site.follow(advice);
     site.restore(&backup, "").ended(3).mentions(&[&format!("-e confirm={id}")]);
     site.restore(&backup, "yes").ended(3).mentions(&["found `yes`"]);
     site.restore(&broken(&site, &backup, "flipped", flip), &id).ended(3).mentions(&["not the file that was backed up"]);
@@ -399,9 +414,10 @@ fn an_interrupted_restore_starts_over_once_everything_is_stopped() {
     .unwrap();
     run.kill();
 
-    site.restore(&backup, &id).ended(3).mentions(&["systemctl stop quorate-restore.service"]);
+    let advice = "quorate exec etcd2 -i INVENTORY -b -e quorate_guard=none -- systemctl stop quorate-restore.service";
+    site.restore(&backup, &id).ended(3).mentions(&[advice]);
     site.stop();
-    site.said("etcd2", "systemctl stop quorate-restore");
+    site.follow(advice);
     site.restore(&backup, &id).ended(0);
     site.assert_back();
     assert_eq!(site.said("etcd2", "ls -d /var/lib/etcd-plain.before-* | wc -l").trim(), "2");

@@ -51,7 +51,7 @@ const CONFIRM: Argument = Argument::new(
 /// The table of the check that contacts no host.
 pub(crate) const BACKUP_CHECK: Row = Row {
     arguments: &[BACKUP, CONFIRM],
-    returns: &[("manifest", "the backup's content, and when and how it was taken and proven")],
+    returns: &[("manifest", "the backup's content, and when and how it was taken and verified")],
     check: CheckMode::Runs,
     place: RunsOn::Control,
     preflight_local: Some(|args, _| store::on_paper(args, "backup")),
@@ -83,14 +83,14 @@ pub(crate) const ROW: Row = Row {
             "ansible_facts.etcd_restore",
             "`run`, `cluster_id` of the new cluster, `keys` and `index` of the opened backup",
         ),
-        ("aside", "where the old data is now; empty if there was none"),
+        ("aside", "where the old data was moved; empty if there was none"),
     ],
     facts: &["etcd_restore"],
     preflight_local: Some(|args, _| store::on_paper(args, "backup")),
     module: Some(&EtcdRestore),
     ..crate::etcd::no_time_limit(
         "etcd_restore",
-        "restores a dead cluster from one proven backup, onto members that are all stopped",
+        "restores a dead cluster from one verified backup, onto members that are all stopped",
     )
 };
 
@@ -201,7 +201,11 @@ impl Restore<'_> {
                 *cause = Cause { host: Some(host.to_owned()), ..quoted("", cause) };
             }
         });
-        followed_by(failure, &format!("{old}to retry, stop etcd on all hosts and run the playbook again"))
+        let stop = stopped::stop_command("etcd", self.unit());
+        followed_by(
+            failure,
+            &format!("{old}to retry, stop etcd on all hosts and run the playbook again\nto stop it: `{stop}`"),
+        )
     }
 }
 

@@ -116,7 +116,7 @@ impl Backup {
         })?;
         file.take(MANIFEST_CAP).read_to_end(&mut text).map_err(|error| input(&path, error))?;
         let manifest: Manifest = serde_json::from_slice(&text)
-            .map_err(|error| input(&path, format!("not the manifest of a proven backup: {error}")))?;
+            .map_err(|error| input(&path, format!("not the manifest of a verified backup: {error}")))?;
         let mut parts = Path::new(&manifest.file).components();
         let (Some(Component::Normal(name)), None) = (parts.next(), parts.next()) else {
             return Err(input(

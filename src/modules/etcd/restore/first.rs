@@ -89,7 +89,7 @@ impl Restore<'_> {
         let begun = Instant::now();
         let (_, found) = proof::wait_and_count(&client, change.probe(), FIRST_START, self.deadline()).await?;
         proof::same(&self.backup.manifest.proof, found).map_err(|what| failed(self.host(), what))?;
-        self.progress(format!("{} keys after {} ms, as proven", found.keys, begun.elapsed().as_millis()))?;
+        self.progress(format!("{} keys after {} ms, as in the backup", found.keys, begun.elapsed().as_millis()))?;
         let view = client.view().await.map_err(|error| failed(self.host(), error))?;
         let told = client.send("PUT", &format!("/v2/members/{:x}", view.id), &json!({ "peerURLs": urls })).await;
         let told = told.map_err(|error| failed(self.host(), error))?;

@@ -51,7 +51,7 @@ fn words(is_snapshot: bool, raised: u64) -> String {
              restart them all (for Kubernetes: the API servers, then controllers, schedulers and kubelets)"
         ),
         _ => format!(
-            "the cluster's {what} were raised by {raised}, and older ones count as compacted: clients that watch keys are notified, and read again"
+            "the cluster's {what} were raised by {raised}, and older ones count as compacted: clients that watch keys are told to read them again"
         ),
     }
 }

@@ -164,7 +164,7 @@ impl Restore<'_> {
             if counted != Some(KeyCount(proof.keys)) {
                 let found = counted.map_or_else(|| "none, it was compacted away".to_owned(), |keys| keys.0.to_string());
                 let what = format!(
-                    "the restored data does not match the proven backup\nexpected {} keys at revision {revision}\nfound    {found}",
+                    "the restored data does not match the verified backup\nexpected {} keys at revision {revision}\nfound    {found}",
                     proof.keys
                 );
                 return Err(failed(host, what));

@@ -19,6 +19,11 @@ use crate::{Call, Failure, Fleet, refused};
 use super::archive::Backup;
 use super::start::FIRST_START;
 
+/// Returns the command that stops a unit on these hosts. The guard would let only one member stop.
+pub(super) fn stop_command(hosts: &str, unit: &str) -> String {
+    format!("quorate exec {hosts} -i INVENTORY -b -e quorate_guard=none -- systemctl stop {unit}")
+}
+
 /// `$1` is the data directory, `$2` the log's or empty, `$3` the program. Prints both directories with links followed and what they are (two empty
 /// lines if no log is named), and each process of an etcd.
 const LOOK: &str = r#"
@@ -108,7 +113,11 @@ impl Stopped {
             let sub = state.sub_state();
             return Err(refused(
                 host,
-                format!("{unit} is {active} ({sub}); run `systemctl stop {unit}` if its data may be replaced"),
+                format!(
+                    "{unit} is {active} ({sub}), and a restore needs etcd stopped on every host\n\
+                     if the cluster's data may be replaced, run `{}`",
+                    stop_command("etcd", unit)
+                ),
             ));
         }
         if running.is_empty() {
@@ -119,7 +128,8 @@ impl Stopped {
             host,
             format!(
                 "{unit} is stopped, but an etcd is still running: process {pids}\n\
-                 if an interrupted restore left it running, run `systemctl stop {FIRST_START}`"
+                 if an interrupted restore left it running, run `{}`",
+                stop_command(host, FIRST_START)
             ),
         ))
     }
