@@ -15,6 +15,12 @@
   gather_facts: false
   any_errors_fatal: true
   become: true
+  vars: &rounds
+    # The round before 3.6 that only takes snapshots is left out if no member's data has anything of the v2 store.
+    etcd_skips_snapshot_round: >-
+      {{ etcd_path | length > 1 and etcd_path[0].from == etcd_path[0].to and etcd_path[0].then == ['snapshot']
+         and etcd_path[1].to.startswith('3.6.')
+         and ansible_play_hosts_all | map('extract', hostvars) | rejectattr('etcd_v2_is_gone', 'defined') | list | length == 0 }}
   tasks:
     - name: Gather etcd facts
       etcd_facts:
@@ -65,6 +71,12 @@
       loop_control:
         label: "{{ item.to }}"
 
+    - name: Leave out a round that is not needed
+      debug:
+        msg: "not needed: {{ etcd_path[0].name }}, because the members' data has nothing of the v2 store"
+      run_once: true
+      when: etcd_skips_snapshot_round
+
     - name: Back up, verify and fetch the backup
       etcd_backup:
         unit: "{{ etcd_unit | default('etcd') }}"
@@ -76,15 +88,11 @@
 - name: Roll the members
   hosts: etcd
   become: true
+  vars: *rounds
   rolling:
     guard: etcd
     order: leader_last
-    # The round before 3.6 that only makes snapshots is left out if no member has anything of the v2 store in its data.
-    rounds: >-
-      {{ etcd_path[1:] if etcd_path | length > 1 and etcd_path[0].from == etcd_path[0].to and etcd_path[0].then == ['snapshot']
-         and etcd_path[1].to.startswith('3.6.')
-         and ansible_play_hosts_all | map('extract', hostvars) | rejectattr('etcd_v2_is_gone', 'defined') | list | length == 0
-         else etcd_path }}
+    rounds: "{{ etcd_path[1:] if etcd_skips_snapshot_round else etcd_path }}"
   tasks:
     - name: Back up before this hop
       etcd_backup:

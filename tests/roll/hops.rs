@@ -30,6 +30,9 @@ fn hop(from: &str, to: &str, tls: bool) {
     rolled.assert_all_members_run(to);
     rolled.assert_no_write_is_lost(WRITERS.in_all);
     rolled.assert_one_member_down_at_a_time();
+    if from == "3.5.35" {
+        rolled.ran.mentions(&["not needed: restart 3.5.35 to take a snapshot"]);
+    }
 }
 
 macro_rules! hops {

@@ -89,7 +89,7 @@ fn v2_entries_after_the_last_snapshot_are_found_before_any_stop() {
     let (state, before) = (tempfile::tempdir().unwrap(), starts(&lab));
     let ran = Quorate::upgrade(&lab, state.path()).to("3.6.16", &lab).run();
     assert_eq!(starts(&lab), before, "{ran}");
-    assert!(!ran.said.contains("again, for a snapshot"), "{ran}");
+    assert!(!ran.said.contains("to take a snapshot"), "{ran}");
     // The programs are already staged by then.
     ran.ended(2).says(&[
         "its log has entries of the v2 store after its last snapshot, on which 3.6.16 panics",

@@ -94,7 +94,7 @@ impl Module for EtcdPath {
             {
                 (call.say)(Kind::Warning { text })?;
             }
-            (call.say)(Kind::PathFound { steps: steps.iter().map(told).collect() })?;
+            (call.say)(Kind::PathFound { steps: shown(&steps) })?;
             let path: Vec<Value> = steps.iter().map(row).collect();
             let mut result = Map::new();
             result.insert("ansible_facts".to_owned(), json!({ "etcd_path": path }));
@@ -106,10 +106,23 @@ impl Module for EtcdPath {
 /// Returns a step's name for display.
 fn name(step: &Step) -> String {
     match step.from == step.to {
-        true if step.then.contains(&First::Snapshot) => format!("{} again, for a snapshot", step.to),
+        true if step.then.contains(&First::Snapshot) => format!("restart {} to take a snapshot", step.to),
         true => step.to.to_string(),
         false => format!("{} -> {}", step.from, step.to),
     }
+}
+
+/// Returns the path for the run's events. Only the staging of 3.6 finds out whether the round for snapshots before it is needed.
+fn shown(steps: &[Step]) -> Vec<PathStep> {
+    let mut shown: Vec<PathStep> = steps.iter().map(told).collect();
+    if let ([first, second, ..], Some(round)) = (steps, shown.first_mut())
+        && first.from == first.to
+        && first.then == [First::Snapshot]
+        && etcd_rules::minor_of(&second.to) == (3, 6)
+    {
+        round.why.push_str("; a run leaves this round out if the members' data has nothing of the v2 store");
+    }
+    shown
 }
 
 /// Returns the step for the run's events.
@@ -397,5 +410,17 @@ mod tests {
         assert!(!ages(&[(Some(10), Some(100)), (Some(60), Some(70)), (Some(5), Some(50))]));
         assert!(!ages(&[(Some(49), Some(50))]));
         assert!(!ages(&[(None, Some(50))]) && !ages(&[(Some(1), None)]) && !ages(&[]));
+    }
+
+    #[test]
+    fn the_plan_says_which_round_may_be_left_out() {
+        let first = |from: &str, to: &str| {
+            let (from, to) = (from.parse().unwrap(), to.parse().unwrap());
+            shown(&etcd_rules::path(Rules::built_in(), &from, &to, &BTreeSet::new()).unwrap()).remove(0)
+        };
+        let round = first("3.5.35", "3.6.16");
+        assert_eq!(round.name, "restart 3.5.35 to take a snapshot");
+        assert!(round.why.ends_with("leaves this round out if the members' data has nothing of the v2 store"));
+        assert!(!first("3.6.16", "3.7.3").why.contains("leaves this round out"));
     }
 }

@@ -23,8 +23,31 @@ const OPTION: &str = "snapshot-count";
 const VARIABLE: &str = "ETCD_SNAPSHOT_COUNT";
 
 /// The drop-in's first line. Like the other texts of these files, it is compared with the file on the host.
-const HEAD: &str =
-    "# Put here by quorate until the next hop of an upgrade, which needs a young raft snapshot of every member.\n";
+const HEAD: &str = "# quorate removes this file with the next step of the upgrade, which needs a recent raft snapshot of every member.\n";
+/// The comment in a drop-in that repeats the command.
+const OVERRIDES: &str =
+    "# Until then, it overrides ExecStart= in the unit's other files with the same command and one more option.\n";
+/// The comment in the environment file.
+const SEE_DROP_IN: &str = "# Written by quorate; see zz-quorate-snapshots.conf.\n";
+
+/// These comments, each with its wording in earlier releases.
+const FORMER: [(&str, &str); 3] = [
+    (
+        HEAD,
+        "# Put here by quorate until the next hop of an upgrade, which needs a young raft snapshot of every member.\n",
+    ),
+    (
+        OVERRIDES,
+        "# The command is that of the unit's other files, with one more option; until this file is gone it counts, and theirs does not.\n",
+    ),
+    (SEE_DROP_IN, "# As zz-quorate-snapshots.conf says.\n"),
+];
+
+/// Returns one of the two files as earlier releases wrote it. A member that has it in that form is not restarted for a comment.
+pub(crate) fn former_text(file: &Wanted) -> Option<String> {
+    let text = file.text.clone().filter(|_| file.own && is_own(&file.dest))?;
+    Some(FORMER.iter().fold(text, |text, (now, former)| text.replace(now, former)))
+}
 
 /// Returns the paths of the drop-in and of the environment file that it names: that file is read after all others, so it overrides them.
 fn places(facts: &Facts) -> (RemotePath, RemotePath) {
@@ -56,10 +79,7 @@ pub(crate) fn lacks_command(facts: &Facts, file: &Wanted) -> bool {
 
 /// Returns the drop-in's text with the command as the unit's other files write it. If a flag is given twice, the last one counts (Go's package flag).
 pub(crate) fn with_command(command: &str) -> String {
-    format!(
-        "{HEAD}# The command is that of the unit's other files, with one more option; until this file is gone it counts, and theirs does not.\n\
-         [Service]\nExecStart=\nExecStart={command} --{OPTION}={EVERY}\n"
-    )
+    format!("{HEAD}{OVERRIDES}[Service]\nExecStart=\nExecStart={command} --{OPTION}={EVERY}\n")
 }
 
 /// Whether a file is one of the two.
@@ -155,7 +175,7 @@ fn put_there(facts: &Facts, then: &[First]) -> Result<Vec<Wanted>, Failure> {
         return Ok(vec![Wanted::own(drop_in, Some(HEAD.to_owned()))]);
     }
     let unit = drop_in_text(&variables);
-    let text = format!("# As zz-quorate-snapshots.conf says.\n{VARIABLE}={EVERY}\n");
+    let text = format!("{SEE_DROP_IN}{VARIABLE}={EVERY}\n");
     Ok(vec![Wanted::own(drop_in, Some(unit)), Wanted::own(variables, Some(text))])
 }
 
@@ -195,5 +215,15 @@ mod tests {
             RemotePath::from_absolute("/etc/systemd/system/etcd.service.d/zz-quorate-snapshots.env").unwrap();
         let line = format!("EnvironmentFile=-{variables}");
         assert!(drop_in_text(&variables).lines().any(|found| found == line));
+    }
+
+    #[test]
+    fn the_drop_in_of_an_earlier_release_is_recognized() {
+        let path = RemotePath::from_absolute("/etc/systemd/system/etcd.service.d/zz-quorate-snapshots.conf").unwrap();
+        let former = "# Put here by quorate until the next hop of an upgrade, which needs a young raft snapshot of every member.\n\
+            # The command is that of the unit's other files, with one more option; until this file is gone it counts, and theirs does not.\n\
+            [Service]\nExecStart=\nExecStart=/bin/etcd --snapshot-count=100\n";
+        assert_eq!(former_text(&Wanted::own(path.clone(), Some(with_command("/bin/etcd")))).unwrap(), former);
+        assert_eq!(former_text(&Wanted::own(path, None)), None);
     }
 }

@@ -134,7 +134,8 @@ async fn differs(call: &Call<'_>, units: &Units, file: &Wanted) -> Result<Option
     let attributes =
         Attributes { mode: Some(stat.mode), owner: Some(stat.uid.to_string()), group: Some(stat.gid.to_string()) };
     let changing = Changing::new(file.clone(), Some((call.probe.sha256(dest).await?, attributes)));
-    Ok(Some(changing).filter(|file| file.before != file.want))
+    let former = often::former_text(file).map(|text| Changing::new(Wanted::own(dest.clone(), Some(text)), None).want);
+    Ok(Some(changing).filter(|file| file.before != file.want && Some(&file.before) != former.as_ref()))
 }
 
 impl Units {
@@ -319,7 +320,7 @@ fn as_systemd_reads_it(probe: &Probe, facts: &Facts, now: &ServiceText) -> Resul
 }
 
 fn unclear(probe: &Probe, path: &RemotePath, why: &str) -> Failure {
-    let what = format!("{path}: {why}\nquorate starts only what it fully understands; write this in a simpler form");
+    let what = format!("{path}: {why}\nquorate cannot predict how this would start; write it in a simpler form");
     refused(probe.name(), what)
 }
 
