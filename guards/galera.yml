@@ -1,11 +1,11 @@
 # Galera: MariaDB, MySQL or Percona XtraDB Cluster with synchronous replication.
-# Guide: https://mariadb.com/kb/en/upgrading-galera-cluster/ (one node at a time, the next once the last one is synced)
+# Guide: https://mariadb.com/kb/en/upgrading-galera-cluster/ (one node at a time, each after the previous one is synced)
 #
 # galera_client  the client with its options; by default, root logs in through the socket, or with the file /root/.my.cnf
-# galera_port    the port for replication; 4567
+# galera_port    the port for replication; by default 4567
 quorate_guards:
   galera:
-    # Percona's first node runs in an instance until it is restarted.
+    # Percona's first node runs as mysql@bootstrap until it is restarted.
     unit: [[mariadb.service, mysql.service, mysqld.service, mysql@bootstrap.service]]
     prelude: |
       sql() { {{ galera_client | default('$(command -v mariadb || echo mysql)') }} -NBe "$1"; }

@@ -5,7 +5,7 @@ quorate_guards:
     unit: kubelet.service
     files: "{{ kubeadm_etcd_manifest | default('/etc/kubernetes/manifests/etcd.yaml') }}"
     # etcd serves these two pages on the loopback interface, without a certificate. kubelet replaces the pod some seconds after the manifest has changed,
-    # and may do so after its own start; until then, the old process answers. A change that means nothing to kubelet counts for a minute.
+    # and may do so after its own start; until then, the old process answers. If kubelet ignores a change, the guard waits for a minute.
     ask: |
       bash -c 'for page in health metrics; do
         exec 3<>/dev/tcp/127.0.0.1/{{ kubeadm_etcd_metrics_port | default(2381) }} && printf "GET /%s HTTP/1.0\r\n\r\n" $page >&3 &&
@@ -23,7 +23,7 @@ quorate_guards:
         '"health":"true"' in answer.stdout
     leader: "'etcd_server_is_leader 1' in answer.stdout_lines"
     peer_port: 2380
-    # The pod has etcdctl, and the certificate for peers is one for clients too.
+    # The pod has etcdctl, and the peer certificate also works as a client certificate.
     members: |
       pid=$(pgrep -ox etcd) || exit 1
       file() { echo "/proc/$pid/root$(tr '\0' '\n' </proc/$pid/cmdline | sed -n "s/^--$1=//p")"; }

@@ -6,10 +6,10 @@
 # patroni_url     the member's API, such as `https://db1:8008`
 # patroni_config  the configuration file
 #
-# Where the unit has no such process, as with containers, PostgreSQL is asked, and patronictl hands over:
+# If the unit has no Patroni process, as with containers, the guard asks PostgreSQL, and patronictl does the switchover:
 #
-# patroni_user    the account that logs in through the socket; postgres
-# patroni_psql    the client with its options; psql
+# patroni_user    the account that logs in through the socket; by default postgres
+# patroni_psql    the client with its options; by default psql
 quorate_guards:
   patroni:
     # Debian has an instance for each cluster of PostgreSQL, such as `patroni@15-main`.
@@ -125,7 +125,7 @@ quorate_guards:
       - that: answer.json.paused or not answer.json.leads or answer.json.members | length < 2 or answer.json.successor
         fail_msg: no replica may take over; remove the tag `nofailover` from one
         wait: false
-    # `patronictl` succeeds even if Patroni refuses, so its words decide.
+    # `patronictl` succeeds even if Patroni refuses, so its output decides.
     drain: |
       {% if answer.json.leads and not answer.json.paused and answer.json.members | length != 1 %}
       [ -z "$pid" ] || { api switchover; exit; }

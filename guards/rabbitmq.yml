@@ -1,12 +1,12 @@
 # RabbitMQ: a cluster with quorum queues, streams or mirrored queues.
 # Guide: https://www.rabbitmq.com/docs/rolling-upgrade (no node stops while a quorum depends on it)
 #
-# rabbitmq_accept_unreplicated  let a node stop although queues with one or two replicas are unavailable meanwhile; false
-# rabbitmq_distribution_port    the port between nodes; 25672
+# rabbitmq_accept_unreplicated  let a node stop although queues with one or two replicas are unavailable meanwhile; by default false
+# rabbitmq_distribution_port    the port between nodes; by default 25672
 quorate_guards:
   rabbitmq:
     unit: rabbitmq-server.service
-    # The words of the checks differ between releases, so only their exit codes count. `few` has the queues that can never do without this node, and
+    # The output of the checks differs between releases, so only their exit codes count. `few` lists the queues that always need this node, and
     # `only_few` says that nothing else depends on it.
     ask: |
       node=$(rabbitmqctl -q eval '

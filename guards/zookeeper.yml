@@ -40,7 +40,7 @@ quorate_guards:
           org.apache.zookeeper.client.FourLetterWordMain "${at:-127.0.0.1}" "$secure" srvr true 2>/dev/null | grep -aE '^(Mode|This Z|srvr)'
       }
       say "$address" "$port" || with_tls || say '' "$port" || say || {
-        [ -z "$secure" ] || echo "nothing answers with TLS at port $secure; if it does not take its own certificate from a client, set \`zookeeper_client_options\`"
+        [ -z "$secure" ] || echo "nothing answers with TLS at port $secure; if the server does not accept its own certificate from a client, set \`zookeeper_client_options\`"
         [ -n "$secure" ] || echo "nothing answers at ${address:-127.0.0.1}:${port:-2181}; if it listens elsewhere, set \`zookeeper_address\` and \`zookeeper_port\`"
         exit 1
       }

@@ -11,9 +11,10 @@
 # etcd_backup_dir    where backups are kept: a folder on the control machine (by default beside the runs), or s3://BUCKET/PREFIX
 # etcd_unit, and the variables for authentication and TLS: see docs/upgrade.md
 #
-# The new host must have no etcd and no data of one. From 3.4 on the member starts as a learner, and gets its vote once it has caught up.
+# The new host must not have etcd, or data of etcd. From 3.4 on the member starts as a learner, and gets its vote once it has caught up.
 # Backups of the other members are taken first. A run that was interrupted can be repeated.
-# From 3.5.30 and 3.6.11 on, other members may be down if those that serve are a quorum of the larger cluster, as four of five are.
+# From 3.5.30 and 3.6.11 on, other members may be down, as long as the rest are a quorum of the enlarged cluster (such as four members out of five).
+# More in docs/members.md.
 
 - name: Add a member
   hosts: etcd
@@ -132,12 +133,12 @@
       run_once: true
       when: [not ansible_check_mode, were_all_up]
 
-    - name: Name the members in their files
+    - name: Update initial-cluster on every member
       etcd_initial_cluster:
         unit: "{{ etcd_unit | default('etcd') }}"
       when: [not ansible_check_mode, "were_all_up or inventory_hostname in hostvars[host].etcd_added.serving"]
 
-    - name: Addresses for clients
+    - name: Show the endpoints for clients
       debug:
         msg: "clients need these endpoints from now on: {{ hostvars[host].etcd_added.endpoints | join(',') }}"
       run_once: true

@@ -7,7 +7,7 @@
 # etcd_unit, etcd_releases, and the variables for authentication and TLS: see docs/upgrade.md
 #
 # A member that is down cannot be backed up. The run then backs up the others, names that member and exits with 11. An alarm such as NOSPACE
-# does not prevent backups, but the run exits with 11 because of it.
+# does not prevent backups, but the run exits with 11 because of it. docs/backup.md describes backups and how to restore them.
 
 - name: Back up
   hosts: etcd

@@ -4,7 +4,7 @@
 #
 # etcd_certificates  a folder with `ca.crt`, and `HOST.crt` and `HOST.key` for each host, by its name in the inventory. If peers have certificates
 #                    of their own, they are `HOST-peer.crt` and `HOST-peer.key`, signed by `peer-ca.crt`. If the folder has the authority's
-#                    key, `ca.key`, certificates that are missing there or end within a month are issued for a year
+#                    key, `ca.key`, certificates that are missing there or expire within a month are issued for a year
 # round              `renew`, the default, replaces certificates and keys. For a new authority, run three rounds:
 #                    `trust`  members trust the new authority beside the old one. Before the next round, make clients trust it too
 #                    `renew`  members get certificates of the new authority. Before the next round, give clients theirs
@@ -30,12 +30,12 @@
         phase: check
       register: renewal
 
-    - name: Why nothing is renewed
+    - name: Show why nothing is renewed
       debug:
         msg: "{{ renewal.stays | join('; ') }}"
       when: renewal.stays | length > 0
 
-    - name: What clients need
+    - name: Show what clients need
       debug:
         msg: >-
           {{ {'trust': 'clients need nothing new in this round; make them trust the new authority before the next one',
@@ -105,6 +105,6 @@
       run_once: true
       when: not (ansible_check_mode and ansible_play_hosts_all | map('extract', hostvars, ['renewal', 'expired']) | select | list | length > 0)
 
-    - name: When certificates end
+    - name: Show when certificates expire
       etcd_certificates:
         unit: "{{ etcd_unit | default('etcd') }}"

@@ -1,17 +1,17 @@
-# Defragments the databases of etcd 3.x members, one member at a time, where it frees enough.
+# Defragments the databases of etcd 3.x members, one member at a time, if that frees enough space.
 #
 #   quorate run etcd-defrag -i inventory/prod.yml
 #
 # etcd_min_free_percent  defragment only databases of which at least this share is free; by default 30. etcd reuses free pages before the file
-#                        grows, so less is not worth blocking a member
-# etcd_min_size_mb       defragment only databases of at least so many MiB; by default 64
+#                        grows, so a smaller gain is not worth blocking a member
+# etcd_min_size_mb       defragment only databases of at least this many MiB; by default 64
 # etcd_force             `true`: defragment every member, however little is free
 # etcd_disarm_nospace    `true`: disarm the NOSPACE alarm at the end, if every member is below its quota
 # accept_downtime        `true` for clusters of one or two members, which do not serve while a member is defragmented
 # etcd_unit, and the variables for authentication and TLS: see docs/upgrade.md
 #
 # A member does not answer while it is defragmented (some 10 s per GiB on an SSD, minutes on a slow disk). So the guard is asked before each
-# member, and the next one waits until the last is healthy again. Members before 3.4 do not report free space and are always defragmented.
+# member, and the next one waits until the previous one is healthy again. Members before 3.4 do not report free space and are always defragmented.
 # `--check` shows which members would be defragmented, and how much each would free.
 #
 # When the NOSPACE alarm blocks all writes: delete keys that are not needed, compact the history (`etcdctl compact REVISION`; both work
@@ -31,7 +31,7 @@
   hosts: etcd
   become: true
   vars:
-    # Only here: this is what makes room.
+    # Only this play accepts the alarm, because defragmenting frees space.
     etcd_accept_alarm: NOSPACE
   rolling:
     guard: etcd

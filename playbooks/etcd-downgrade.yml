@@ -10,7 +10,7 @@
 #
 # For each step, etcd first converts the data of all members to the lower minor. Then the members are replaced one at a time, the leader
 # last, and the step is finished when etcd reports the end of its downgrade. Do not add or promote members in between. Data that only the
-# higher release can hold must be gone before: otherwise etcd refuses, and nothing is changed. To continue an interrupted run, run it again.
+# higher release can hold must be deleted first: otherwise etcd refuses, and nothing is changed. To continue an interrupted run, run it again.
 
 - name: Check every host, stage the binaries, back up
   hosts: etcd

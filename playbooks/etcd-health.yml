@@ -3,8 +3,8 @@
 #   quorate run etcd-health -i inventory/prod.yml
 #
 # etcd_health_timeout   how many seconds the cluster may take to settle; by default 20
-# etcd_certificate_days  warn about certificates that end within this many days; by default 30
-# etcd_fail_on_certificates  `true`: end with 9 if there is such a warning
+# etcd_certificate_days  warn about certificates that expire within this many days; by default 30
+# etcd_fail_on_certificates  `true`: exit with 9 if there is such a warning
 # etcd_unit, and the variables for authentication and TLS: see docs/upgrade.md
 #
 # Every member is asked through its own host. The cluster is healthy (exit 0) when all members answer without an alarm, answer reads through
@@ -17,7 +17,7 @@
   gather_facts: false
   become: true
   tasks:
-    # What stands against one member is told here; what that means for the cluster, and so the exit code, comes next.
+    # This task reports what is wrong with each member. The next one judges the cluster, and decides the exit code.
     - name: Gather etcd facts
       etcd_facts:
         unit: "{{ etcd_unit | default('etcd') }}"
@@ -29,7 +29,7 @@
         timeout: "{{ etcd_health_timeout | default(20) }}"
       run_once: true
 
-    - name: Certificates that end soon
+    - name: Check for certificates that expire soon
       etcd_certificates:
         unit: "{{ etcd_unit | default('etcd') }}"
         days: "{{ etcd_certificate_days | default(30) }}"

@@ -8,7 +8,7 @@
 # etcd_certificates  a folder with `ca.crt`, and `HOST.crt` and `HOST.key` for each host: members and clients then use TLS
 # etcd_options       a mapping of more options of etcd, such as `{quota-backend-bytes: 8589934592}`
 #
-# A host with data of etcd, or with another etcd, is refused before anything is changed there. The unit is etcd.service, its options are in
+# A host that already has etcd, or data of etcd, is refused before anything is changed there. The unit is etcd.service, its options are in
 # /etc/default/etcd, its data is in /var/lib/etcd. A run that was interrupted can be repeated.
 
 - name: Set up the members

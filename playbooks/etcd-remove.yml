@@ -6,10 +6,10 @@
 # etcd_backup_dir where backups are kept: a folder on the control machine (by default beside the runs), or s3://BUCKET/PREFIX
 # etcd_unit, and the variables for authentication and TLS: see docs/upgrade.md
 #
-# The member is removed only if the others are a quorum without it; otherwise the run ends with 3 and nothing is changed. A backup of each
-# other member is taken first. Leadership moves away before the member goes. Then its etcd is stopped and disabled; its data stays on the host.
+# The member is removed only if the others are a quorum without it; otherwise the run exits with 3 and nothing is changed. A backup of each
+# other member is taken first. If the member is the leader, another one takes over first. Then its etcd is stopped and disabled; its data stays on the host.
 #
-# If the member's host is gone, leave it out: `--limit '!etcd5'`. Remove the host from the inventory afterwards.
+# If the member's host is gone, leave it out: `--limit '!etcd5'`. Remove the host from the inventory afterwards. More in docs/members.md.
 
 - name: Remove a member
   hosts: etcd
@@ -44,12 +44,12 @@
         phase: stop
       when: inventory_hostname == etcd_removed.host
 
-    - name: Name the members in the files of the others
+    - name: Update initial-cluster on the other members
       etcd_initial_cluster:
         unit: "{{ etcd_unit | default('etcd') }}"
       when: inventory_hostname in etcd_removed.serving
 
-    - name: Addresses for clients
+    - name: Show the endpoints for clients
       debug:
         msg: "clients need these endpoints from now on: {{ etcd_removed.endpoints | join(',') }}"
       run_once: true

@@ -1,4 +1,4 @@
-# Puts a new member in the place of one whose host or data is gone.
+# Replaces a member whose host or data is lost.
 #
 #   quorate run etcd-replace -i inventory/prod.yml -e member=etcd2 -e host=etcd4 -e etcd_releases=./releases --limit '!etcd2'
 #
@@ -6,9 +6,9 @@
 # host    the new member's host, which is in the inventory's group `etcd` already. It may be the old host, once it is empty
 #
 # The old host need not answer: leave it out with --limit. The variables of `etcd-add` apply; clusters with TLS need `etcd_certificates`.
-# The new host is checked and prepared before the old member is removed.
+# The new host is checked and prepared before the old member is removed. More in docs/members.md.
 
-- name: Check who takes part
+- name: Check the hosts
   hosts: etcd
   gather_facts: false
   tasks:

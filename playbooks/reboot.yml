@@ -5,7 +5,7 @@
 # reboot_if_pending  `true`: reboot only hosts whose packages ask for it (/run/reboot-required or `needs-restarting -r`)
 # reboot_timeout     how many seconds a host may take to answer again; by default 600
 #
-# A host with a member reboots with the guard's permission, once the last member has caught up. Hosts through which others are reached
+# A host with a member reboots with the guard's permission, once the previous member has caught up. Jump hosts
 # reboot last. The machine that quorate runs on is skipped, unless --limit names it. It then reboots last, a minute after the run.
 
 - name: Find out which hosts to reboot, and in which order
@@ -55,7 +55,7 @@
         reboot_timeout: "{{ reboot_timeout | default(600) }}"
       when: reboot_is_wanted and not reboot_is_jump_host and not reboot_is_control
 
-- name: Reboot the hosts through which others are reached
+- name: Reboot the jump hosts
   hosts: all
   gather_facts: false
   serial: 1

@@ -11,7 +11,7 @@ fn two_runs_back_up_the_same_members_at_the_same_time() {
         let start = |state: &std::path::Path| Quorate::playbook(lab, "etcd-backup.yml", state).start();
         let (first, second) = (start(one.path()), start(other.path()));
         for ran in [first.end(), second.end()] {
-            ran.ended(0).says(&["restored and opened by etcd 3.5.35"]);
+            ran.ended(0).says(&["verified: etcd 3.5.35 opened the backup"]);
         }
     }
 }

@@ -55,7 +55,7 @@ fn a_plan_shows_path_rules_and_order_without_changes() {
     ran.ended(0).says(&[
         "PATH, 1 round\n  1. 2.0.5 -> 2.1.1",
         "upgrade_2_1.md",
-        "a member can go back to 2.0.5 until the last one runs 2.1.1; after that nothing below 2.1 can come back",
+        "a member can go back to 2.0.5 until the last one runs 2.1.1; after that no member can go back below 2.1",
         "etcd1, etcd2, etcd3: stage 2.1.1 as /usr/local/bin/etcd.2.1.1",
         "3 of 3 healthy, 2 remain, quorum is 2",
         "nothing was changed",

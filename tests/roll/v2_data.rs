@@ -37,7 +37,7 @@ fn v2_keys_are_migrated_without_overwriting() {
 
     v3(&lab, "put /app/many/7 'of somebody else'");
     let taken = roll(&lab, "3.4.13", "migrate");
-    taken.ended(2).says(&["other values under 1 of 105 names of the v2 store (/app/many/7)", "nothing was moved"]);
+    taken.ended(2).says(&["different values for 1 of 105 keys of the v2 store (/app/many/7)", "nothing was moved"]);
     for member in lab.status() {
         assert_eq!(member.version.as_deref(), Some("3.3.27"), "{member:?}\n{taken}");
     }

@@ -92,7 +92,7 @@ async fn uses_key_and_password_if_a_host_requires_both() {
     let target = Target { password: Some(SecretString::from("right")), ..home.target(&host) };
     assert!(home.connect(&target).await.is_ok());
     let detail = login_refused(refused(home.connect(&home.target(&host)).await));
-    assert!(detail.contains("wants more"), "{detail}");
+    assert!(detail.contains("requires another login method"), "{detail}");
 }
 
 fn encrypt(home: &Home, passphrase: &str) {

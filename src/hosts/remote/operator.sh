@@ -11,7 +11,7 @@ if [ -z "$quorate_new" ]; then
     wait
     quorate_new=1
 fi
-# A new session, or sudo, would take other limits, groups or variables from these files if they have changed since the loader began. Descriptor 9 has its time.
+# If these files have changed since the loader started, a new session or sudo would get other limits, groups or variables. Descriptor 9 has the start time.
 for l in environment default/locale locale.conf group passwd login.defs pam.d security security/limits.conf security/limits.d security/pam_env.conf \
     sudoers sudoers.d bash.bashrc bashrc zsh/zshenv zshenv csh.cshrc; do
     [ ! -e "/etc/$l" ] || [ /dev/fd/9 -nt "/etc/$l" ] || exit 0
@@ -22,7 +22,7 @@ done
 read -r l l l l p </proc/loadavg
 printf "%s\n" "$m-start" >&3; printf "%s\n" "$m-start"
 (eval "unset l m n p s$n$s") </dev/null 2>&3 3>&- 9<&-; l=$?
-# Every process that began since then has a greater ID. The list is whole when nothing has begun while it was read.
+# Every process that has started since then has a greater ID. The list is complete if no process started while it was read.
 o=+ q=$p
 while read -r s s s s s </proc/loadavg; do
     [ "$s" != "$p" ] || { [ "$p" = "$q" ] || o=$quorate_hit; break; }

@@ -37,7 +37,9 @@ pub fn refusal(module: &str) -> Option<&'static str> {
     const WINDOWS: [&str; 3] = ["ansible.windows.", "community.windows.", "microsoft.ad."];
     match module {
         "ansible.posix.synchronize" => Some("it opens a connection of its own; use `copy`, `fetch` or `unarchive`"),
-        _ if WINDOWS.iter().any(|collection| module.starts_with(collection)) => Some("quorate has no Windows hosts"),
+        _ if WINDOWS.iter().any(|collection| module.starts_with(collection)) => {
+            Some("quorate does not support Windows hosts")
+        }
         _ => None,
     }
 }

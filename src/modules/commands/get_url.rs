@@ -33,12 +33,16 @@ const OWN: [Argument; 9] = [
     .required(),
     Argument::new("dest", Shape::Path, "the path on the host; in a folder, the file is named by the server or the URL")
         .required(),
-    Argument::new("force", Shape::Bool, "download even if the file exists and is newer or has the checksum")
+    Argument::new("force", Shape::Bool, "download even if the file exists, and is newer or matches the checksum")
         .default("no"),
     BACKUP,
-    Argument::new("checksum", Shape::Text, "what the file must have: `sha256:` and the digest, or the URL of a list"),
+    Argument::new(
+        "checksum",
+        Shape::Text,
+        "the expected checksum: `sha256:` followed by the digest, or by the URL of a list of checksums",
+    ),
     Argument::new("timeout", Shape::Int, "how many seconds the server may be silent").default("10"),
-    Argument::new("tmp_dest", Shape::Path, "a folder on the host, which must exist; the download needs none there"),
+    Argument::new("tmp_dest", Shape::Path, "a folder on the host; it must exist, but the download does not use it"),
     Argument::new("url_username", Shape::Text, "user name for basic authentication").aliases(&["username"]),
     Argument::new("url_password", Shape::Text, "password for basic authentication").aliases(&["password"]).secret(),
 ];

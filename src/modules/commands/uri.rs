@@ -97,7 +97,7 @@ pub const ROW: Row = Row {
     one_of: &[(&["body", "src"], false)],
     returns: &[
         ("status", "the status code; -1 if there was no response"),
-        ("url", "the URL that answered in the end"),
+        ("url", "the final URL, after redirects"),
         ("content", "the body as text, if requested or if the request failed"),
         ("json", "the body, if its content type is JSON"),
         ("elapsed", "the duration in seconds"),

@@ -38,7 +38,8 @@ pub const ROW: Row = Row {
             .choices(&["started", "present", "stopped", "absent"])
             .default("started"),
         Argument::new("search_regex", Shape::Text, "wait until the file or the port's output matches"),
-        Argument::new("timeout", Shape::Int, "the maximum wait in seconds; alone: the wait itself").default("300"),
+        Argument::new("timeout", Shape::Int, "the maximum wait in seconds; without a port or a path, how long to wait")
+            .default("300"),
         Argument::new("delay", Shape::Int, "seconds before the first check").default("0"),
         Argument::new("sleep", Shape::Int, "seconds between checks").default("1"),
         Argument::new("connect_timeout", Shape::Int, "seconds per connection attempt").default("5"),

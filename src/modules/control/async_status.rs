@@ -18,11 +18,14 @@ pub const ROW: Row = Row {
             .choices(&["status", "cleanup"])
             .default("status"),
     ],
-    returns: &[("finished", "whether the task has ended; its own return values follow then"), ("started", "true")],
+    returns: &[
+        ("finished", "whether the task has finished; if so, its own return values are included"),
+        ("started", "true"),
+    ],
     check: CheckMode::Runs,
     place: RunsOn::Control,
     module: Some(&AsyncStatus),
-    ..Row::new("async_status", "tells whether a task in the background has ended, and how")
+    ..Row::new("async_status", "reports whether a background task has finished, and its result")
 };
 
 /// The tasks in the background by their IDs, with the results of those that have ended.

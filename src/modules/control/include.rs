@@ -30,7 +30,7 @@ pub const ROLE: Row = Row {
         Argument::new("vars_from", Shape::Text, "the file of variables, in place of `main`"),
         Argument::new("defaults_from", Shape::Text, "the file of defaults, in place of `main`"),
         Argument::new("handlers_from", Shape::Text, "the file of handlers, in place of `main`"),
-        Argument::new("allow_duplicates", Shape::Bool, "run the role although it ran before").default("yes"),
+        Argument::new("allow_duplicates", Shape::Bool, "run the role even if it has run before").default("yes"),
         Argument::new("public", Shape::Bool, "whether later tasks of the play see its variables").default("no"),
         Argument::new("rolespec_validate", Shape::Bool, "check the role's arguments").default("yes"),
         APPLY,
@@ -47,17 +47,13 @@ pub const VARS: Row = Row {
     arguments: &[
         Argument::new("file", Shape::Path, "the file with variables"),
         Argument::new("dir", Shape::Path, "a folder, all of whose files are read, sorted by name"),
-        Argument::new(
-            "name",
-            Shape::Text,
-            "the variable that gets them all as a mapping; by default each is a variable of its own",
-        ),
+        Argument::new("name", Shape::Text, "put all variables into one mapping with this name"),
         Argument::new("depth", Shape::Int, "how many levels of folders are read; 0 means all").default("0"),
         Argument::new("files_matching", Shape::Text, "a regular expression for the names of files in `dir`"),
         Argument::new("ignore_files", Shape::List, "names of files in `dir` that are left out"),
         Argument::new("extensions", Shape::List, "the extensions of files in `dir`"),
         Argument::new("ignore_unknown_extensions", Shape::Bool, "leave out other files in `dir`").default("no"),
-        Argument::new("hash_behaviour", Shape::Text, "`merge` merges mappings with those of that name")
+        Argument::new("hash_behaviour", Shape::Text, "`merge` merges a mapping with an existing one of the same name")
             .choices(&["replace", "merge"]),
     ],
     one_of: &[(&[FREE_FORM, "file", "dir"], true)],
@@ -66,7 +62,7 @@ pub const VARS: Row = Row {
     check: CheckMode::Runs,
     place: RunsOn::Control,
     module: Some(&Include),
-    ..Row::new("include_vars", "sets the variables of a file on the host")
+    ..Row::new("include_vars", "sets variables of the host from a local file")
 };
 
 struct Include;

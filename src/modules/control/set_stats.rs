@@ -20,7 +20,7 @@ pub const ROW: Row = Row {
     check: CheckMode::Runs,
     place: RunsOn::Control,
     module: Some(&SetStats),
-    ..Row::new("set_stats", "returns values of the run as a whole, which are in its results and its journal")
+    ..Row::new("set_stats", "records values for the whole run, in its results and its journal")
 };
 
 struct SetStats;

@@ -27,7 +27,7 @@ pub const ROW: Row = Row {
         ),
         Argument::new("validate_args_context", Shape::Mapping, "where the description comes from, for messages"),
     ],
-    returns: &[("argument_errors", "what is wrong, a text for each fault")],
+    returns: &[("argument_errors", "one message for each error")],
     check: CheckMode::Runs,
     place: RunsOn::Control,
     module: Some(&Validate),

@@ -29,7 +29,7 @@ pub(crate) const ROW: Row = Row {
         Argument::new("peer_urls", Shape::List, "the URLs at which its peers will reach it").required(),
         UNIT,
         ACCEPT_DOWNTIME,
-        Argument::new("instead_of", Shape::Text, "the member that is removed first, by its name or ID; it must not serve any more"),
+        Argument::new("instead_of", Shape::Text, "the member to remove first, by its name or ID; it must be down"),
         Argument::new(
             "phase",
             Shape::Text,
@@ -101,7 +101,7 @@ async fn told<'s>(call: &Call<'_>, survey: &'s Survey) -> Result<Told<'s>, Failu
         let others = view.hosts.iter().filter(|(host, _)| *host != call.host);
         let why: String =
             others.filter_map(|(host, told)| Some(format!("\n{host}: {}", told.as_ref().err()?))).collect();
-        let what = format!("no member of a cluster answers reads through raft on the other hosts of the play{why}");
+        let what = format!("none of the play's other hosts has a member that answers reads through raft{why}");
         return Err(refused(call.host, what));
     };
     if let Some((other, _)) =
@@ -234,7 +234,7 @@ fn replaced(call: &Call<'_>, told: &Told<'_>, name: &str) -> Result<Option<u64>,
         // An earlier run has replaced it on its own host.
         true if gone == name => Ok(None),
         true => {
-            let what = format!("{gone} still serves: to exchange it, add the new member first, then remove {gone}");
+            let what = format!("{gone} still serves: to replace it, add the new member first, then remove {gone}");
             Err(refused(call.host, what))
         }
     }

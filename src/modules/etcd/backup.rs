@@ -279,7 +279,7 @@ impl BackupJob<'_> {
                 return Err(Failure::on(
                     Fault::Failed,
                     call.host,
-                    format!("cannot remove what was left of a backup: {}", ran.words()),
+                    format!("cannot remove the remains of a backup: {}", ran.words()),
                 ));
             }
         }

@@ -16,16 +16,16 @@ use super::host::facts::Facts;
 pub(crate) const ROW: Row = Row {
     arguments: &[
         UNIT,
-        Argument::new("days", Shape::Int, "warn about certificates that end within this many days").default("30"),
-        Argument::new("fail", Shape::Bool, "fail if there is such a warning; the run then ends with 9"),
+        Argument::new("days", Shape::Int, "warn about certificates that expire within this many days").default("30"),
+        Argument::new("fail", Shape::Bool, "fail if there is such a warning; the run then exits with 9"),
     ],
     returns: &[(
         "certificates",
-        "for each file: `file`, `options` (those that name it), `subject`, `ends`, or `problem` if that is not known",
+        "for each file: `file`, the `options` that name it, `subject`, and when it `ends`; or `problem` if it cannot be read",
     )],
     check: CheckMode::Runs,
     module: Some(&EtcdCertificates),
-    ..crate::etcd::row("etcd_certificates", "shows when the certificates of a member and its authorities end")
+    ..crate::etcd::row("etcd_certificates", "shows when the certificates of a member and of its authorities expire")
 };
 
 struct EtcdCertificates;

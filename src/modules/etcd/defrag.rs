@@ -203,7 +203,7 @@ impl<'c> Turn<'c> {
             && call.probe.stat(&left, false).await?.is_some()
         {
             let what = format!(
-                "{left} is left from an interrupted defragmentation, and etcd {version} would merge it into the \
+                "{left} is left over from an interrupted defragmentation, and etcd {version} would merge it into the \
                  database: deleted keys would come back on this member\nremove that file, then run again; {mended} \
                  fixes this"
             );

@@ -24,7 +24,7 @@ pub(crate) const ROW: Row = Row {
     module: Some(&EtcdInitialCluster),
     ..crate::etcd::row(
         "etcd_initial_cluster",
-        "names the cluster's current members where the member's files set `initial-cluster`, without a restart",
+        "updates `initial-cluster` in the member's files to the cluster's current members, without a restart",
     )
 };
 
@@ -51,7 +51,7 @@ async fn update(call: &Call<'_>) -> Result<Outcome, Failure> {
         Ok(changed) => changed,
         Err(why) => {
             // An existing member ignores the option, so this is no reason to fail.
-            let text = format!("{}: `initial-cluster` still names the members of before: {why}", call.host);
+            let text = format!("{}: `initial-cluster` still names the former members: {why}", call.host);
             (call.say)(Kind::Warning { text })?;
             Vec::new()
         }

@@ -50,7 +50,7 @@ pub(crate) const ROW: Row = Row {
     returns: &[("unit", "the unit that starts etcd"), ("data_dir", "the data directory")],
     preflight_local: Some(release::on_paper),
     module: Some(&EtcdInstall),
-    ..crate::etcd::must_succeed("etcd_install", "sets etcd up on a host that has none, without starting it")
+    ..crate::etcd::must_succeed("etcd_install", "sets up etcd on a host that does not have it, without starting it")
 };
 
 const PROGRAMS: &str = "/usr/local/bin";
@@ -222,8 +222,7 @@ async fn binaries(call: &Call<'_>, version: &Version, machine: &str) -> Result<V
             continue;
         }
         if call.probe.stat(&path, true).await?.is_some() {
-            let what =
-                format!("{path} is another program than that of etcd {version}: remove it first, if nothing uses it");
+            let what = format!("{path} is not the program of etcd {version}: remove it first, if nothing uses it");
             return Err(refused(call.host, what));
         }
         missing.push((path, binary));

@@ -92,7 +92,7 @@ const BINARY_SHA256: Argument = Argument::new("binary_sha256", Shape::Text, "SHA
 const ACCEPT_DOWNTIME: Argument = Argument::new(
     "accept_downtime",
     Shape::Bool,
-    "allow downtime: a cluster of one or two members cannot do without one",
+    "allow downtime: a cluster of one or two members is down while a member restarts",
 );
 /// Where the program comes from.
 const ORIGIN: &[(&[&str], bool)] = &[(&["releases", "binary"], true)];

@@ -40,11 +40,11 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// The module's table.
 pub(crate) const ROW: Row = Row {
     arguments: &[UNIT, THEN],
-    returns: &[("done", "what had to be done, in the words of `then`")],
+    returns: &[("done", "the steps of `then` that were needed")],
     check: CheckMode::Runs,
     needs_turn: NeedsTurn::Always,
     module: Some(&EtcdReady),
-    ..crate::etcd::no_time_limit("etcd_ready", "does what must be done on one version before the next hop")
+    ..crate::etcd::no_time_limit("etcd_ready", "prepares a cluster for the next hop of an upgrade")
 };
 
 struct EtcdReady;

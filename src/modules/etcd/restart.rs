@@ -49,10 +49,10 @@ pub(crate) const ROW: Row = Row {
     returns: &[
         ("member", "the member's name"),
         ("from", "the version before"),
-        ("to", "the version now, which is the same"),
+        ("to", "the version after the restart, which is unchanged"),
         ("down_ms", "how long the member did not answer"),
         ("reload", "whether systemd must first reload the unit's files"),
-        ("broken", "why the member did not serve, if so; such a member is restarted before the others"),
+        ("broken", "the reason if the member was not serving; such a member is restarted before the others"),
     ],
     needs_turn: NeedsTurn::Unless("phase", "check"),
     module: Some(&EtcdRestart),

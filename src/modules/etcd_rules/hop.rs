@@ -116,7 +116,7 @@ fn lower(rules: &Rules, from: &Version, to: &Version, down: bool) -> HopRefusal 
     }
 }
 
-const STOPPED: &str = "stop all members, install the newest patch of its minor on them, then run the playbook again";
+const STOPPED: &str = "stop all members (`quorate exec etcd -i INVENTORY -b -e quorate_guard=none -- systemctl stop etcd`), install the newest patch of its minor on them, start them, then run the playbook again";
 const PATCH_FIRST: &str = "upgrade to the newest patch of its minor first";
 
 /// Checks that a version is new enough to start from, whatever the target.

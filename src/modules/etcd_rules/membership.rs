@@ -137,7 +137,9 @@ pub(crate) fn may_add(version: &Version, serving: usize, voters: usize, accept_d
         _ if serving < needed => format!("a cluster of {} needs {needed}", voters + 1),
         true => return Ok(()),
         false => {
-            format!("etcd {version} takes a new member only while all serve; 3.5.30 and 3.6.11 need only a quorum")
+            format!(
+                "etcd {version} accepts a new member only while all members serve; from 3.5.30 and 3.6.11 on, a quorum is enough"
+            )
         }
     };
     Err(format!(

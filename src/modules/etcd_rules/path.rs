@@ -48,11 +48,11 @@ impl Step {
             return format!("a member can go back to {from} until the last one runs {to}; after that by an upgrade");
         }
         let after = match (major, minor) {
-            (3, 5) => "after that only a manual downgrade leads below 3.5, and not with auth on".to_owned(),
+            (3, 5) => "after that only a manual downgrade can go below 3.5, and not with auth on".to_owned(),
             _ if since::DOWNGRADE.holds(to) => {
-                format!("after that only etcd's own downgrade leads below {major}.{minor}")
+                format!("after that only etcd's own downgrade can go below {major}.{minor}")
             }
-            _ => format!("after that nothing below {major}.{minor} can come back"),
+            _ => format!("after that no member can go back below {major}.{minor}"),
         };
         match self.back {
             WayBack::Always => format!("any member can go back to {from} at any time"),

@@ -93,7 +93,7 @@ impl Rules {
         })
     }
 
-    /// Merges other rules into these: of two rows with the same key the one with the later date applies, and with equal dates the one in `other`.
+    /// Merges other rules into these: if two rows have the same key, the newer one applies, and with equal dates the one in `other`.
     #[must_use]
     pub fn overlaid(mut self, other: Self) -> Self {
         lay(&mut self.hops, other.hops, |a, b| (a.from, a.to) == (b.from, b.to), |row| row.date);

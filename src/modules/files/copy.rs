@@ -21,7 +21,7 @@ use crate::writing::encrypted;
 use crate::writing::local;
 use crate::{Call, Failure, Module, Outcome};
 
-const FORCE: Argument = Argument::new("force", Shape::Bool, "replace a file that has other contents").default("yes");
+const FORCE: Argument = Argument::new("force", Shape::Bool, "replace a file whose contents differ").default("yes");
 pub(crate) const BACKUP: Argument =
     Argument::new("backup", Shape::Bool, "keep the replaced file next to the new one, with the time in its name")
         .default("no");

@@ -30,12 +30,12 @@ pub const ROW: Row = Row {
         Argument::new("file_type", Shape::Text, "what to list")
             .choices(&["any", "directory", "file", "link"])
             .default("file"),
-        Argument::new("recurse", Shape::Bool, "search the folders in the folders too").default("no"),
+        Argument::new("recurse", Shape::Bool, "search subfolders too").default("no"),
         Argument::new("depth", Shape::Int, "how many folders deep to search; needs `recurse`"),
         Argument::new("hidden", Shape::Bool, "list names that begin with a dot too").default("no"),
-        Argument::new("follow", Shape::Bool, "enter links that lead to folders").default("no"),
+        Argument::new("follow", Shape::Bool, "follow links to folders").default("no"),
         Argument::new("age", Shape::Text, "the minimum age, as in `2d`; the maximum if negative"),
-        Argument::new("age_stamp", Shape::Text, "the time that counts for the age")
+        Argument::new("age_stamp", Shape::Text, "the timestamp that `age` is compared with")
             .choices(&["atime", "ctime", "mtime"])
             .default("mtime"),
         Argument::new("size", Shape::Text, "the minimum size of files, as in `10m`; the maximum if negative"),

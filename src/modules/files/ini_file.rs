@@ -22,16 +22,16 @@ pub const ROW: Row = Row {
     arguments: &joined::<25>(
         &[
             Argument::new("path", Shape::Path, "the file on the host").aliases(&["dest"]).required(),
-            Argument::new("section", Shape::Text, "the section; without it, the option is in front of the first one"),
+            Argument::new("section", Shape::Text, "the section; without it, the option goes before the first section"),
             Argument::new(
                 "section_has_values",
                 Shape::Any,
-                "of several sections of that name, the first with these options",
+                "if several sections have that name, use the first one with these options",
             )
             .default("[]"),
-            Argument::new("option", Shape::Text, "the option; without it, the whole section is meant"),
+            Argument::new("option", Shape::Text, "the option; without it, the task applies to the whole section"),
             Argument::new("value", Shape::Text, "the option's value"),
-            Argument::new("values", Shape::List, "several values: the option is there once for each"),
+            Argument::new("values", Shape::List, "several values; the option is written once for each"),
             Argument::new("state", Shape::Text, "whether the option must be there")
                 .choices(&["absent", "present"])
                 .default("present"),
@@ -39,8 +39,8 @@ pub const ROW: Row = Row {
             Argument::new("no_extra_spaces", Shape::Bool, "no blanks around `=`").default("no"),
             Argument::new("ignore_spaces", Shape::Bool, "leave a line as it is if only its blanks differ")
                 .default("no"),
-            Argument::new("allow_no_value", Shape::Bool, "the option may stand without `=` and value").default("no"),
-            Argument::new("modify_inactive_option", Shape::Bool, "a line that is a comment may become the option")
+            Argument::new("allow_no_value", Shape::Bool, "allow an option without `=` and a value").default("no"),
+            Argument::new("modify_inactive_option", Shape::Bool, "an option that is commented out may be replaced")
                 .default("yes"),
             Argument::new("create", Shape::Bool, "create the file, and its folder, if it is missing").default("yes"),
             Argument::new("follow", Shape::Bool, "links are always followed").default("yes"),

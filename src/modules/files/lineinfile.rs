@@ -20,8 +20,12 @@ pub const ROW: Row = Row {
             Argument::new("state", Shape::Text, "whether the line must be there")
                 .choices(&["absent", "present"])
                 .default("present"),
-            Argument::new("regexp", Shape::Text, "the pattern of the line to replace or remove; of several, the last")
-                .aliases(&["regex"]),
+            Argument::new(
+                "regexp",
+                Shape::Text,
+                "the pattern of the line to replace or remove; if several lines match, the last one is replaced",
+            )
+            .aliases(&["regex"]),
             Argument::new(
                 "search_string",
                 Shape::Text,
@@ -30,12 +34,12 @@ pub const ROW: Row = Row {
             Argument::new(
                 "insertafter",
                 Shape::Text,
-                "a new line goes behind the last line with this pattern, or `EOF`",
+                "a new line goes after the last line with this pattern, or `EOF`",
             ),
             Argument::new(
                 "insertbefore",
                 Shape::Text,
-                "a new line goes in front of the last line with this pattern, or `BOF`",
+                "a new line goes before the last line with this pattern, or `BOF`",
             ),
             Argument::new(
                 "backrefs",
@@ -60,7 +64,7 @@ pub const ROW: Row = Row {
     ],
     begins_anew: Retry::Unless("backup", &["true"]),
     module: Some(&LineInFile),
-    ..Row::new("lineinfile", "makes sure that a line is in a text file, or not")
+    ..Row::new("lineinfile", "makes sure that a line is present in a text file, or absent from it")
 };
 
 struct LineInFile;
@@ -72,7 +76,7 @@ impl Module for LineInFile {
             for name in ["regexp", "search_string"] {
                 if call.text(name) == Some("") {
                     let text = format!(
-                        "`{name}` is empty, which matches every line; with a pattern, `^` says the same on purpose"
+                        "`{name}` is empty, which matches every line; if that is intended, use the pattern `^`"
                     );
                     (call.say)(Kind::Warning { text })?;
                 }

@@ -15,8 +15,8 @@ pub const ROW: Row = Row {
             Argument::new("regexp", Shape::Text, "the pattern; `^` and `$` match at each line").required(),
             Argument::new("replace", Shape::Text, "the new text, which may contain groups: `\\1`, `\\g<name>`")
                 .default(""),
-            Argument::new("after", Shape::Text, "only what is behind this pattern"),
-            Argument::new("before", Shape::Text, "only what is in front of this pattern"),
+            Argument::new("after", Shape::Text, "replace only after this pattern"),
+            Argument::new("before", Shape::Text, "replace only before this pattern"),
         ],
         &SHARED,
     ),

@@ -30,7 +30,7 @@ const OWN: [Argument; 13] = [
         .required(),
     Argument::new("dest", Shape::Path, "an existing folder on the host").required(),
     Argument::new("remote_src", Shape::Bool, "src is on the host, or a URL").default("no"),
-    Argument::new("copy", Shape::Bool, "the former name of the opposite of `remote_src`"),
+    Argument::new("copy", Shape::Bool, "deprecated: the opposite of `remote_src`"),
     Argument::new("creates", Shape::Path, "a path or glob pattern; if it exists, nothing is unpacked"),
     Argument::new("list_files", Shape::Bool, "return the names in the archive").default("no"),
     Argument::new("keep_newer", Shape::Bool, "keep files that are newer than those in the archive").default("no"),

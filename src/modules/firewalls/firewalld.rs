@@ -51,7 +51,7 @@ pub const ROW: Row = Row {
             "%%REJECT%%",
         ]),
         Argument::new("permanent", Shape::Bool, "change the configuration on disk").default("no"),
-        Argument::new("immediate", Shape::Bool, "change the running firewall; always so without `permanent`")
+        Argument::new("immediate", Shape::Bool, "change the running firewall; implied without `permanent`")
             .default("no"),
         Argument::new("offline", Shape::Bool, "ignore `immediate` if firewalld does not run").default("no"),
         Argument::new("timeout", Shape::Int, "how many seconds an immediate change lasts").default("0"),
@@ -119,7 +119,7 @@ impl Module for Firewalld {
             }
             immediate |= !permanent;
             if immediate && offline {
-                return Err(wrong("firewalld does not run, so that only permanent changes are possible"));
+                return Err(wrong("firewalld is not running, so only permanent changes are possible"));
             }
             let zone = call.text("zone").filter(|zone| !zone.is_empty()).unwrap_or(usual);
             let setting = Setting::of(&call, zone, state).map_err(|why| wrong(&why))?;

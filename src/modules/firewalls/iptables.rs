@@ -31,7 +31,7 @@ const ABOUT: [Argument; 11] = [
         .choices(&["ACCEPT", "DROP", "QUEUE", "RETURN"]),
     Argument::new("chain_management", Shape::Bool, "create or remove the chain if the task has no rule").default("no"),
     Argument::new("wait", Shape::Text, "how many seconds to wait for another iptables"),
-    Argument::new("numeric", Shape::Bool, "look up no names when the chain is listed").default("no"),
+    Argument::new("numeric", Shape::Bool, "do not resolve names when listing the chain").default("no"),
 ];
 
 /// The table row of `iptables`.
@@ -66,7 +66,7 @@ impl Module for Iptables {
                 return Err(wrong("flush is False but `chain` is missing"));
             }
             if flush && call.text("policy").is_some() {
-                return Err(wrong("`flush` and `policy` exclude each other"));
+                return Err(wrong("`flush` and `policy` cannot be combined"));
             }
             let tools: &[&str] = match call.text("ip_version") {
                 Some("both") => &["iptables", "ip6tables"],

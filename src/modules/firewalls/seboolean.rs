@@ -18,8 +18,8 @@ pub const ROW: Row = Row {
     arguments: &[
         Argument::new("name", Shape::Text, "the boolean").required(),
         Argument::new("state", Shape::Bool, "whether it is on").required(),
-        Argument::new("persistent", Shape::Bool, "set it for good, not only until the next boot").default("no"),
-        Argument::new("ignore_selinux_state", Shape::Bool, "go on if SELinux seems to be off, as in a chroot")
+        Argument::new("persistent", Shape::Bool, "set it permanently, not only until the next boot").default("no"),
+        Argument::new("ignore_selinux_state", Shape::Bool, "continue if SELinux seems to be off, as in a chroot")
             .default("no"),
     ],
     returns: &[("name", "the boolean"), ("state", "`state` as given"), ("persistent", "`persistent` as given")],

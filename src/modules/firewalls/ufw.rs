@@ -316,7 +316,7 @@ async fn number(call: &Call<'_>, insert: i64) -> Result<Option<i64>, Failure> {
     let first_ipv6 = rules.iter().filter(|rule| rule.1).map(|rule| rule.0).min();
     let all = rules.iter().map(|rule| rule.0).max().unwrap_or(0);
     if last(false).zip(first_ipv6).is_some_and(|(last, first)| last > first) {
-        let text = "ufw: the host lists rules for IPv4 behind those for IPv6, so the new rule may get another place";
+        let text = "ufw: the host lists rules for IPv4 after those for IPv6, so the new rule may get another position";
         (call.say)(Kind::Warning { text: text.to_owned() })?;
     }
     let base = match from {

@@ -52,7 +52,11 @@ pub const ROW: Row = Row {
         Argument::new("fail_on_autoremove", Shape::Bool, "fail if a package would have to be removed").default("no"),
         Argument::new("dpkg_options", Shape::Text, "options of dpkg without `--`, separated by commas")
             .default("force-confdef,force-confold"),
-        Argument::new("policy_rc_d", Shape::Int, "the exit code of policy-rc.d meanwhile; 101 starts no services"),
+        Argument::new(
+            "policy_rc_d",
+            Shape::Int,
+            "the exit code of policy-rc.d during the task; 101 keeps services from starting",
+        ),
         Argument::new("lock_timeout", Shape::Int, "how long to wait for another apt or dpkg, in seconds").default("60"),
         Argument::new("force", Shape::Bool, "install unsigned packages and older versions, and ignore most problems")
             .default("no"),

@@ -40,9 +40,13 @@ pub const ROW: Row = Row {
         Argument::new("state", Shape::Text, "whether apt uses the repository")
             .choices(&["absent", "present"])
             .default("present"),
-        Argument::new("filename", Shape::Text, "the file in sources.list.d, without `.list`; by default after the URL"),
+        Argument::new(
+            "filename",
+            Shape::Text,
+            "the file in sources.list.d, without `.list`; by default it is named after the URL",
+        ),
         MODE,
-        Argument::new("codename", Shape::Text, "the release to use of a `ppa:`; by default the host's own"),
+        Argument::new("codename", Shape::Text, "the release to use for a `ppa:`; by default the host's own"),
         Argument::new("update_cache", Shape::Bool, "update the package lists after a change")
             .aliases(&["update-cache"])
             .default("yes"),

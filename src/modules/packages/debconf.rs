@@ -50,7 +50,8 @@ pub const ROW: Row = Row {
             "title",
         ]),
         Argument::new("value", Shape::Any, "the answer; a list with `vtype: multiselect`").aliases(&["answer"]),
-        Argument::new("unseen", Shape::Bool, "let the package ask nevertheless").default("no"),
+        Argument::new("unseen", Shape::Bool, "mark the question as unseen, so that the package still asks it")
+            .default("no"),
     ],
     returns: &[
         ("current", "the answers by question; after a change only the new one"),

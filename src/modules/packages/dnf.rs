@@ -89,7 +89,7 @@ pub const ROW: Row = Row {
     returns: &[("results", "what was installed and removed; for `list`, the packages"), ("rc", "the exit code of dnf")],
     begins_anew: Retry::Always,
     module: Some(&Dnf),
-    ..Row::new("dnf", "installs, upgrades and removes packages of Red Hat's family")
+    ..Row::new("dnf", "installs, upgrades and removes packages on Red Hat and related systems")
 };
 
 struct Dnf;

@@ -15,12 +15,16 @@ use crate::{Call, Failure, Module, Outcome};
 pub const ROW: Row = Row {
     arguments: &[
         Argument::new("name", Shape::Any, "the packages, as the package manager names them"),
-        Argument::new("state", Shape::Text, "`present`, `absent`, or what else the manager's module accepts"),
+        Argument::new(
+            "state",
+            Shape::Text,
+            "`present`, `absent`, or any other state that the manager's module accepts",
+        ),
         Argument::new("use", Shape::Text, "the module to use; by default that of the host's package manager")
             .default("auto"),
     ],
     open: true,
-    returns: &[("stdout", "the output of the package manager; more values are those of its own module")],
+    returns: &[("stdout", "the output of the package manager; the manager's own module returns more values")],
     begins_anew: Retry::Always,
     module: Some(&Package),
     ..Row::new("package", "installs and removes packages with the host's own package manager")

@@ -92,7 +92,7 @@ impl Module for PackageFacts {
             let found = packages(&String::from_utf8_lossy(&ran.stdout));
             if found.is_empty() || ran.cut {
                 let why = if ran.stderr.is_empty() { String::new() } else { format!(": {}", ran.words()) };
-                return Err(failed(format!("no package manager that quorate knows has packages{why}")));
+                return Err(failed(format!("none of the supported package managers lists any packages{why}")));
             }
             let result = Map::from_iter([("ansible_facts".to_owned(), json!({ "packages": found }))]);
             Ok(Outcome { result, ..Outcome::default() })

@@ -18,7 +18,7 @@ use crate::{Call, Failure, Module, Outcome};
 /// The arguments that do not become options of the repository.
 const ABOUT: [Argument; 5] = [
     Argument::new("name", Shape::Text, "the repository's ID").required(),
-    Argument::new("description", Shape::Text, "the repository's name for people; needed unless `state` is `absent`"),
+    Argument::new("description", Shape::Text, "the repository's display name; needed unless `state` is `absent`"),
     Argument::new("file", Shape::Text, "the name of the file without `.repo`, if it is not the ID"),
     Argument::new("reposdir", Shape::Path, "the folder of the files").default("/etc/yum.repos.d"),
     Argument::new("state", Shape::Text, "whether the repository is there")
@@ -31,8 +31,8 @@ const OPTIONS: [Argument; 34] = [
     Argument::new("bandwidth", Shape::Text, "the bandwidth in bytes per second, of which `throttle` is a part"),
     Argument::new("baseurl", Shape::List, "the URLs of the repository"),
     Argument::new("cost", Shape::Text, "how much the repository costs compared with others"),
-    Argument::new("countme", Shape::Bool, "tell the server once a week that the host is there"),
-    Argument::new("deltarpm_percentage", Shape::Text, "the size from which on deltas are not used, in percent"),
+    Argument::new("countme", Shape::Bool, "let the server count this host once a week"),
+    Argument::new("deltarpm_percentage", Shape::Text, "the size in percent above which deltas are not used"),
     Argument::new("enabled", Shape::Bool, "use the repository"),
     Argument::new("enablegroups", Shape::Bool, "use the repository's groups of packages"),
     Argument::new("exclude", Shape::List, "packages that are ignored, with patterns").aliases(&["excludepkgs"]),
@@ -53,9 +53,9 @@ const OPTIONS: [Argument; 34] = [
     Argument::new("proxy_password", Shape::Text, "the password for the proxy").secret(),
     Argument::new("proxy_username", Shape::Text, "the user name for the proxy"),
     Argument::new("repo_gpgcheck", Shape::Bool, "check the signatures of the lists"),
-    Argument::new("retries", Shape::Text, "how often a download is tried; 0 for ever"),
+    Argument::new("retries", Shape::Text, "how often a download is tried; 0 means no limit"),
     Argument::new("s3_enabled", Shape::Bool, "the repository is on S3"),
-    Argument::new("skip_if_unavailable", Shape::Bool, "go on if the repository can't be reached"),
+    Argument::new("skip_if_unavailable", Shape::Bool, "continue if the repository can't be reached"),
     Argument::new("sslcacert", Shape::Text, "the host's file or folder with authorities").aliases(&["ca_cert"]),
     Argument::new("sslclientcert", Shape::Text, "the host's file with the client certificate")
         .aliases(&["client_cert"]),
@@ -67,7 +67,7 @@ const OPTIONS: [Argument; 34] = [
 ];
 
 /// Why the arguments of [`GONE`] have no effect.
-const FOR_YUM: &str = "without effect: only yum had this option, and ansible-core 2.20 and later do not have it";
+const FOR_YUM: &str = "has no effect: only yum had this option, and ansible-core 2.20 and later do not have it";
 
 /// Arguments that playbooks for older systems still have.
 const GONE: [Argument; 10] = [

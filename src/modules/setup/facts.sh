@@ -1,5 +1,5 @@
 # Prints the texts that the facts of a host are made of, in sections. "$1" begins each section's name, "$2" is the longest time of a command in seconds, and
-# "$3" is the folder of the host's own facts. The words behind them name the parts that are wanted. The tools of BusyBox are enough.
+# "$3" is the folder of the host's own facts. The remaining arguments name the parts that are wanted. The tools of BusyBox are enough.
 # A host spends most of the time on starting programs, so one program answers as many questions as it can.
 mark=$1 limit=$2 folder=$3
 shift 3
@@ -10,13 +10,13 @@ newline='
 wants() { case $wanted in *" $1 "*) ;; *) return 1 ;; esac; }
 begin() { printf '\n%s%s\n' "$mark" "$1"; }
 has() { command -v "$1" >/dev/null 2>&1; }
-# Prints what a command says, which never waits for anything.
+# Prints the output of a command that never blocks.
 section() {
     begin "$1"
     shift
     "$@" </dev/null 2>/dev/null
 }
-# Does so for a command that may never end. The name of the section behind it holds its exit code.
+# Prints the output of a command that may block for ever. The name of the next section holds its exit code.
 limited() {
     begin "$1"
     shift
@@ -180,7 +180,7 @@ for name in /run/systemd/system /dev/.run/systemd /dev/.systemd /etc/init /etc/i
     [ ! -e "$name" ] || printf '%s\n' "$name"
 done
 [ -z "$debian_chroot" ] || echo chroot
-# Only root can see the folder in which the first process lives.
+# Only root can see the root directory of process 1.
 [ ! -e /proc/1/root/. ] || [ / -ef /proc/1/root/. ] || echo chroot
 
 # Linux has this file since 6.1. A process may have been told that the machine is another one.

@@ -24,7 +24,7 @@ pub const ROW: Row = Row {
     aliases: &["community.general.alternatives"],
     arguments: &[
         Argument::new("name", Shape::Text, "the common name, such as editor").required(),
-        Argument::new("path", Shape::Path, "the program that the name is to stand for"),
+        Argument::new("path", Shape::Path, "the program that the name points to"),
         Argument::new("family", Shape::Text, "the family of the programs, in place of `path`; only on Red Hat"),
         Argument::new("link", Shape::Path, "the link with the common name; needed for a new name, and on Red Hat"),
         Argument::new("priority", Shape::Int, "the highest is chosen automatically; 50 for a new alternative"),

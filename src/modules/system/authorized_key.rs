@@ -49,9 +49,9 @@ pub const ROW: Row = Row {
         Argument::new("path", Shape::Path, "the file; by default .ssh/authorized_keys in the account's home"),
         Argument::new("manage_dir", Shape::Bool, "create the file's folder, and give it to the account with mode 0700")
             .default("yes"),
-        Argument::new("key_options", Shape::Text, "the options in front of the keys"),
+        Argument::new("key_options", Shape::Text, "the options before the keys"),
         Argument::new("exclusive", Shape::Bool, "remove all other keys").default("no"),
-        Argument::new("comment", Shape::Text, "the comment behind the keys, in place of their own"),
+        Argument::new("comment", Shape::Text, "the comment after the keys, in place of their own"),
         Argument::new("follow", Shape::Bool, "if the file is a link, write to its target").default("no"),
         web::VALIDATE_CERTS,
     ],

@@ -36,23 +36,23 @@ exec crontab "$@"
 /// The table row of `cron`.
 pub const ROW: Row = Row {
     arguments: &[
-        Argument::new("name", Shape::Text, "the job's description, by which it is found again; or the variable's name")
+        Argument::new("name", Shape::Text, "the job's description, which identifies it; or the variable's name")
             .required(),
         Argument::new("job", Shape::Text, "the command, or the variable's value; needed unless `state` is `absent`")
             .aliases(&["value"]),
         Argument::new("state", Shape::Text, "whether the job or variable is there")
             .choices(&["absent", "present"])
             .default("present"),
-        Argument::new("user", Shape::Text, "the user whose crontab it is, or whom a job of `cron_file` runs as"),
+        Argument::new("user", Shape::Text, "the owner of the crontab; with `cron_file`, the user that the job runs as"),
         Argument::new("cron_file", Shape::Path, "a file in /etc/cron.d, or a path, in place of the user's crontab"),
         Argument::new("minute", Shape::Text, "when the job runs").default("*"),
         Argument::new("hour", Shape::Text, "when the job runs").default("*"),
         Argument::new("day", Shape::Text, "the day of the month").aliases(&["dom"]).default("*"),
         Argument::new("month", Shape::Text, "when the job runs").default("*"),
         Argument::new("weekday", Shape::Text, "0 is Sunday").aliases(&["dow"]).default("*"),
-        Argument::new("special_time", Shape::Text, "a word in place of the time")
+        Argument::new("special_time", Shape::Text, "a named schedule such as `daily`, in place of the time")
             .choices(&["annually", "daily", "hourly", "monthly", "reboot", "weekly", "yearly"]),
-        Argument::new("disabled", Shape::Bool, "keep the job as a comment").default("no"),
+        Argument::new("disabled", Shape::Bool, "comment the job out").default("no"),
         Argument::new("env", Shape::Bool, "manage a variable, not a job").default("no"),
         Argument::new("insertafter", Shape::Text, "put a new variable after this one"),
         Argument::new("insertbefore", Shape::Text, "put a new variable before this one"),
@@ -156,7 +156,7 @@ fn check(call: &Call<'_>) -> Result<(), Failure> {
         }
     }
     if env && call.text("name").unwrap_or_default().contains(' ') {
-        return Err(wrong("the name of a variable has no spaces"));
+        return Err(wrong("the name of a variable must not contain spaces"));
     }
     Ok(())
 }

@@ -68,7 +68,7 @@ echo "$full"
 pub const ROW: Row = Row {
     arguments: &[
         Argument::new("name", Shape::Text, "the host's name").required(),
-        Argument::new("use", Shape::Text, "how the host keeps its name; only ways of Linux; found out by default")
+        Argument::new("use", Shape::Text, "how the host stores its name (Linux only); detected by default")
             .choices(&["alpine", "debian", "openrc", "redhat", "sles", "systemd"]),
     ],
     returns: &[("name", "the host's name")],

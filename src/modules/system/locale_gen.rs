@@ -24,7 +24,7 @@ pub const ROW: Row = Row {
     returns: &[("name", "the locales"), ("mechanism", "`glibc`")],
     begins_anew: Retry::Always,
     module: Some(&LocaleGen),
-    ..Row::new("locale_gen", "makes and removes locales")
+    ..Row::new("locale_gen", "generates and removes locales")
 };
 
 /// The file with the locales that are made.

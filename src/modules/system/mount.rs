@@ -224,7 +224,7 @@ impl<'c> Order<'c> {
         let now = self.look(call).await?;
         let is_same = now.mounted.is(&now.path, src);
         if ephemeral && now.is_mount_point() && !is_same {
-            let what = format!("something else than {src} is mounted at {}; unmount it first", self.name);
+            let what = format!("something other than {src} is mounted at {}; unmount it first", self.name);
             return Err(Failure::on(Fault::Failed, call.host, what));
         }
         let before = if ephemeral { None } else { Some(TextFile::at(call, self.fstab.clone()).await?.text) };

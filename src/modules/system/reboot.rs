@@ -116,7 +116,7 @@ async fn back(call: &Call<'_>, before: &str, started: Instant, limit: Duration) 
             return Err(Failure::on(
                 Fault::Stopped,
                 call.host,
-                "stopped waiting for the reboot; it was ordered and may still happen",
+                "stopped waiting for the reboot; it was requested and may still happen",
             ));
         }
         not_back = match tokio::time::timeout(patience, answers(call, &probe, before)).await {

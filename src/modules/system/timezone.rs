@@ -8,7 +8,7 @@ use crate::remote::Ran;
 use crate::transport::BoxFuture;
 use crate::{Call, Failure, Module, Outcome};
 
-/// Prints how the host keeps its time zone, the time zone, and what the hardware clock is in (UTC or local): a line each. A value is `n/a` if it is not
+/// Prints how the host keeps its time zone, the time zone, and whether the hardware clock uses UTC or local time (UTC or local): a line each. A value is `n/a` if it is not
 /// set, or if two places disagree. `$1` is the zone that the task asks for, and `$2` what the hardware clock is to be in; each may be empty.
 const LOOK: &str = r#"
 zone=$1 clock=$2 zones=/usr/share/zoneinfo
@@ -83,7 +83,7 @@ redhat)
     else cp --remove-destination "$file" /etc/localtime; fi ;;
 esac
 "#;
-/// Sets what the hardware clock is in, `$2`, in the way of `$1`.
+/// Sets whether the hardware clock uses UTC or local time, `$2`, in the way of `$1`.
 const SET_CLOCK: &str = r#"
 how=$1 clock=$2
 if [ "$clock" = local ]; then local=yes utc=no option=--localtime; else local=no utc=yes option=--utc; fi
@@ -104,13 +104,13 @@ pub const ROW: Row = Row {
     aliases: &["community.general.timezone"],
     arguments: &[
         Argument::new("name", Shape::Text, "the time zone, such as Europe/Berlin"),
-        Argument::new("hwclock", Shape::Text, "what the hardware clock is in")
+        Argument::new("hwclock", Shape::Text, "whether the hardware clock uses UTC or local time")
             .aliases(&["rtc"])
             .choices(&["UTC", "local"]),
     ],
     begins_anew: Retry::Always,
     module: Some(&Timezone),
-    ..Row::new("timezone", "sets the time zone, and what the hardware clock is in")
+    ..Row::new("timezone", "sets the time zone, and whether the hardware clock uses UTC or local time")
 };
 
 struct Timezone;

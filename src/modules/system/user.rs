@@ -59,7 +59,7 @@ pub const ROW: Row = Row {
             .aliases(&["createhome"])
             .default("yes"),
         Argument::new("move_home", Shape::Bool, "move the old home to `home`").default("no"),
-        Argument::new("skeleton", Shape::Text, "the folder that a new home is a copy of; by default /etc/skel"),
+        Argument::new("skeleton", Shape::Text, "the folder from which a new home is copied; by default /etc/skel"),
         Argument::new("shell", Shape::Path, "the login shell"),
         Argument::new("password", Shape::Text, "the password's hash, as in /etc/shadow; `!` or `*` for none").secret(),
         Argument::new("update_password", Shape::Text, "whether an existing account gets the password too")
@@ -68,7 +68,7 @@ pub const ROW: Row = Row {
         Argument::new("password_lock", Shape::Bool, "lock the password, or unlock it"),
         Argument::new("password_expire_max", Shape::Int, "after how many days the password must be changed"),
         Argument::new("password_expire_min", Shape::Int, "after how many days the password can be changed"),
-        Argument::new("password_expire_warn", Shape::Int, "how many days before that users are warned"),
+        Argument::new("password_expire_warn", Shape::Int, "how many days before a password expires its user is warned"),
         Argument::new(
             "password_expire_account_disable",
             Shape::Int,
@@ -270,7 +270,7 @@ impl<'a> Work<'a> {
 
     async fn set_password(&mut self, hash: &str) -> Result<(), Failure> {
         if hash.contains([':', '\n']) {
-            return Err(self.failure(3, "a password's hash has no colon and no line break"));
+            return Err(self.failure(3, "a password's hash must not contain a colon or a line break"));
         }
         let line = format!("{}:{hash}\n", self.name).into_bytes();
         self.tool(&["chpasswd".to_owned(), "-e".to_owned()], Some(line)).await
@@ -280,7 +280,7 @@ impl<'a> Work<'a> {
     async fn settle(&mut self, now: &Accounts, desired: &tools::DesiredAccount<'_>) -> Result<(), Failure> {
         let call = self.call;
         let Some(account) = &now.account else {
-            return Err(self.failure(1, "the account was created, but the host does not know it"));
+            return Err(self.failure(1, "the account was created, but the host does not list it"));
         };
         self.note("uid", account.uid);
         self.note("group", account.gid);

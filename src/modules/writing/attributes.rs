@@ -32,7 +32,7 @@ pub(crate) const FILE: [Argument; 9] = joined::<9>(
         Argument::new("serole", Shape::Text, "the role of the SELinux context").refused(SELINUX),
         Argument::new("setype", Shape::Text, "the type of the SELinux context").refused(SELINUX),
         Argument::new("seuser", Shape::Text, "the user of the SELinux context").refused(SELINUX),
-        Argument::new("unsafe_writes", Shape::Bool, "without effect: a file is replaced as a whole, or the task fails")
+        Argument::new("unsafe_writes", Shape::Bool, "has no effect: a file is replaced as a whole, or the task fails")
             .default("no"),
     ],
 );

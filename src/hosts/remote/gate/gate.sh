@@ -1,4 +1,4 @@
-# The orders to a gate. `$1` is the order, `$2` the member's unit, `$3` the run.
+# The commands for a gate. `$1` is the command, `$2` the member's unit, `$3` the run.
 choose "$2"
 run=$3
 tick
@@ -27,7 +27,7 @@ listeners() {
     [ -z "$sockets" ] || find "/proc/$1/fd" -printf '%f %l\n' 2>/dev/null | grep -F "$sockets" | cut -d' ' -f1
 }
 
-# A process that a signal ends may take seconds for that, but closes its ports first. Gives it that time.
+# Waits for a process that a signal is ending: it closes its ports first, and may take seconds to exit.
 wait_for_exit() {
     for descriptor in $descriptors; do
         [ ! -e "/proc/$pid/fd/$descriptor" ] || continue
@@ -76,7 +76,7 @@ write_units() {
     [ -s "$limit" ] || printf '%s\n' '[Service]' TimeoutStopSec=0 >"$limit" || return 1
     start=start
     [ ! -s "$units/$keeper" ] || return 0
-    # The last keeper may be ending just now.
+    # The previous keeper may still be exiting.
     start=restart
     # While a shutdown waits at a gate, these stay up, so that a run or an operator can still log in.
     printf '%s\n' '[Unit]' "Description=The keeper of quorate's gates" IgnoreOnIsolate=yes \

@@ -5,7 +5,7 @@
 
 # Seconds at the beginning of a member's turn in which its stop may pass.
 window=8
-# Seconds that a reboot may take; for which a gate stays after a run went silent while a member was away; and that a package's script may wait.
+# In seconds: how long a reboot may take; how long a gate stays after a run went silent while a member was down; how long a package's script may wait.
 reboot=600 watch=600 package_limit=1800
 
 # Reads the gate's rule (`GateRule`). `offset` turns `now` into the time of the control machine, which is the same on all hosts.
@@ -18,7 +18,7 @@ connections() {
         port=$(printf %04X "$port")
         grep -hs ":$port " "/proc/$pid/net/tcp" "/proc/$pid/net/tcp6" | while read -r _ own other state _ _ _ _ _ socket _; do
             [ "$state" = 01 ] && [ "$socket" != 0 ] && [ "${own%:*}" != "${other%:*}" ] || continue
-            # Addresses of IPv4 are also written in the form of IPv6.
+            # IPv4 addresses may also appear in IPv6 form.
             other=${other#0000000000000000FFFF0000}
             case $other in ??????7F:*) continue ;; esac
             [ "$direction" = out ] && [ "${other#*:}" != "$port" ] || echo "$socket ${other%:*}"
@@ -38,14 +38,14 @@ has_peers() {
     [ "$found" -ge "$peers" ]
 }
 
-# Whether the others are well, as far as this host can tell. If it cannot see them, the turns alone decide, but only after a run that has ended in good
-# order: a silent run may have left a member down.
+# Whether the others are healthy, as far as this host can tell. If it cannot see them, the turns alone decide, but only after a run that has finished
+# normally: a silent run may have left a member down.
 others_are_well() {
     [ "$peers" != 0 ] || return 0
     if [ -n "$ports" ]; then has_peers "$steady"; else ! has_any "$home"/leases/*; fi
 }
 
-# Whether a run went silent a short while ago, and a member is away.
+# Whether a run went silent a short while ago, and a member is down.
 misses_a_peer() {
     read_rule && [ -n "$ports" ] && is_alive "$(process)" || return 1
     for one in "$home"/leases/*; do
@@ -78,7 +78,7 @@ decide() {
     done
 }
 
-# Attends to a stop that waits. Succeeds if no run decides about it.
+# Handles a waiting stop. Succeeds if no run is there to decide about it.
 attend() {
     [ -s "$home/since" ] || echo "$now" >"$home/since"
     number_in "$home/since"

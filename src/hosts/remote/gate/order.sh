@@ -1,4 +1,4 @@
-# Passes an order to the host's copy of the gates' program; `put` brings that copy on its standard input. The arguments are those of `gate.sh`.
+# Passes a command to the host's copy of the gates' program; `put` reads that copy from standard input. The arguments are those of `gate.sh`.
 read -r boot </proc/sys/kernel/random/boot_id
 echo "boot $boot"
 umask 022

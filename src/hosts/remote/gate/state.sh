@@ -1,4 +1,4 @@
-# What the orders to a gate and the keeper of gates share.
+# Shared by the commands for a gate and by the keeper of gates.
 #
 # A gate is a unit that is part of a member's unit and ordered after it. systemd therefore stops the gate first, and the gate's `ExecStop=` waits for
 # permission. Meanwhile the member's job waits in systemd's queue, and the member stays active (systemd.unit(5), PartOf= and After=).
@@ -33,7 +33,7 @@ ask() {
     done
 }
 shown() { ask show --property="$1" -- "${2:-$unit}" | sed -n "s/^$1=//p"; }
-# Playbooks select units by parts of their names, so the gate does not have that of its member.
+# Playbooks select units by parts of their names, so the gate's name does not contain the member's.
 gate_unit() { printf %s "$unit" | cksum | { read -r sum _ && echo "quorate-hold-$sum.service"; }; }
 goes_down() { [ "$(systemctl is-system-running 2>/dev/null)" = stopping ]; }
 has_any() { [ -e "$1" ]; }
@@ -53,7 +53,7 @@ is_leased() {
 # Gates are set up and removed by one program at a time.
 lock() { exec 8<"$units" && flock -w 20 8; }
 
-# Prints the member's process. What a SysV script has started has no main process.
+# Prints the member's process. A service that a SysV script has started has no main process.
 process() {
     main=$(shown MainPID)
     [ "${main:-0}" = 0 ] || { echo "$main"; return; }
@@ -109,7 +109,7 @@ arm() {
     printf '' >"$home/armed"
 }
 
-# Whether a command still runs that was started before this time by a run, or the shell that stays on a host for its connection.
+# Whether a command that a run started before this time is still running. The resident shell of a run's connection counts too.
 has_commands_from() {
     for comm in $(grep -lsxE 'timeout|python.*' /proc/[0-9]*/comm); do
         case $(tr '\0' ' ' <"${comm%comm}cmdline") in 'timeout -k 5 '* | *' -u -c '*'Runs modules of Ansible'*) ;; *) continue ;; esac

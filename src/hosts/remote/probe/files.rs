@@ -318,7 +318,7 @@ fn space(text: &str) -> Option<Space> {
 fn refuses(options: &str, writable: &str) -> Option<&'static str> {
     let is = |option: &str| options.trim().split(',').any(|one| one == option);
     if is("emergency_ro") {
-        return Some("its file system met an error and accepts no more writes");
+        return Some("its file system had an error and accepts no more writes");
     }
     if is("shutdown") {
         return Some("its file system was shut down");
@@ -343,7 +343,7 @@ mod tests {
         };
         assert_eq!((of("rw,relatime,errors=remount-ro", "yes"), of("", "yes")), (None, None));
         assert!(of("ro,relatime", "no").unwrap().contains("read-only"));
-        assert!(of("rw,relatime,emergency_ro", "yes").unwrap().contains("met an error"));
+        assert!(of("rw,relatime,emergency_ro", "yes").unwrap().contains("had an error"));
         assert!(of("rw,shutdown", "yes").unwrap().contains("shut down"));
         // These are the cases without findmnt, and of a folder that was made immutable.
         assert!(of("", "no").unwrap().contains("cannot be written to"));

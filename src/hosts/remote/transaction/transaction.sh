@@ -1,7 +1,7 @@
 #!/bin/sh
 # Stops one unit, swaps its files and starts it again; undoes the swap if the new program does not serve.
 #
-# It runs as a transient systemd unit of its own, so it finishes whatever becomes of the session that started it. At the end, either some program of
+# It runs as a transient systemd unit of its own, so it finishes even if the session that started it is lost. At the end, either some program of
 # the unit is running, or `result` says why not. If this shell itself is killed, for lack of memory for example, systemd runs the script once more, as
 # `transaction.sh DIR left`, to finish what was started. Everything it knows is in its folder:
 #   plan       what to do (shell variables)              files    what to swap: target, staged, kept, sums, a link's new text
@@ -57,10 +57,10 @@ still() { # mark before, path
 # Whether this run still holds the lock.
 allowed() { [ -z "$lock" ] || [ "$(sed -n 's/^run=//p' "$lock" 2>/dev/null | head -n 1)" = "$run" ]; }
 
-# The unit's last output; for a program that is given up, its own output is kept, not that of the program after it.
+# Saves the unit's last output. After a rollback, the output of the failed program is kept, not that of the old one.
 words() { [ -s journal ] || journalctl -u "$unit" -n 20 --no-pager -o cat >journal 2>/dev/null; }
 
-# Starts the units again that systemd has stopped with this one, and nothing else: neither other units that those want, nor, if it is down, the unit
+# Restarts the units that systemd has stopped with this one, and nothing else. It starts neither the units that they want nor, if it is down, the unit
 # itself, which would otherwise start with a unit that requires it.
 bring_up() {
     [ -s companions ] || return 0
@@ -313,7 +313,7 @@ shorten() {
 start() {
     [ "$reload" = yes ] && systemctl daemon-reload
     as_judged || { unlike=yes; return 1; }
-    # The new files may set another limit. If there is no space for our limit, theirs has to do.
+    # The new files may set another limit. If there is no disk space for our limit, theirs applies.
     if is_short && lengthen; then as_judged || { unlike=yes; return 1; }; fi
     systemctl reset-failed "$unit" 2>/dev/null
     before=$(property InvocationID)
@@ -327,7 +327,7 @@ down() {
     finish down "$1"
 }
 
-# Whether the program answers on its own host; without bash to ask with, whether it listens.
+# Whether the program answers on its own host. Without bash, this only checks that it listens.
 answers() {
     if [ "$serve_http" = yes ] && command -v bash >/dev/null; then
         timeout 2 bash -c 'exec 3<>"/dev/tcp/$1/$2" && printf "GET %s HTTP/1.0\r\nHost: %s:%s\r\n\r\n" "$3" "$4" "$2" >&3 &&
@@ -446,7 +446,7 @@ all_new() {
     done <files
 }
 
-# Finishes what a killed shell has left. A complete swap is started; an incomplete one is taken back.
+# Finishes the work of a killed shell. After a complete swap the unit is started; an incomplete swap is reverted.
 left() {
     [ -f result ] && exit 0
     [ -f intent ] || exit 0
@@ -504,7 +504,7 @@ fi
 allowed || finish refused "run $run no longer holds the lock $lock"
 
 stopped=$(now)
-# A shell that follows this one relies on this line, so nothing is stopped before the line is on the disk; and if nothing is stopped, the line must
+# A shell that takes over relies on this line, so nothing is stopped before the line is on the disk; and if nothing is stopped, the line must
 # not be there.
 note "stopping $unit" 2>/dev/null && sync log || { stopped=0; rm -f log; finish refused "cannot write $dir/log"; }
 if ! stop; then

@@ -146,7 +146,7 @@ async fn tcp(hop: &Hop, addresses: &[SocketAddr], deadline: Instant) -> Result<T
             Ok(Err(error)) if error.raw_os_error() == Some(Errno::MFILE.raw_os_error()) => {
                 let limit = getrlimit(Resource::Nofile).current.unwrap_or_default();
                 return Err(format!(
-                    "this machine is the reason, not the host: quorate may have {limit} files and connections open here; raise the limit \
+                    "too many open files on this machine: its limit is {limit} files and connections; raise the limit \
                      (`ulimit -Hn`), or take fewer hosts at a time (--forks, --limit)"
                 ));
             }

@@ -60,9 +60,7 @@ impl<'a> Login<'a> {
         let first = self.handle.authenticate_none(self.hop.user.clone());
         let first = within(self.hop.timeout, first).await.map_err(|e| self.unreachable(e))?;
         if self.note(&first) == Said::In {
-            return Err(
-                self.refused("the host accepts any login without authentication, which proves nothing; quorate stops")
-            );
+            return Err(self.refused("the host accepts any login without authentication, so quorate does not use it"));
         }
         if self.hop.password.is_some() {
             self.left -= 1;
@@ -128,7 +126,9 @@ impl<'a> Login<'a> {
         let said = self.note(result);
         match said {
             Said::In => {}
-            Said::More => self.attempts.push(format!("{what}: accepted, but the host wants more")),
+            Said::More => {
+                self.attempts.push(format!("{what}: accepted, but the host requires another login method too"))
+            }
             Said::No => self.attempts.push(format!("{what}: rejected")),
         }
         said

@@ -197,7 +197,7 @@ impl Around<'_> {
         depth: usize,
     ) -> Result<(), String> {
         if depth > JUMPS {
-            return Err(format!("ProxyJump leads through more than {JUMPS} hosts; is it a circle?"));
+            return Err(format!("ProxyJump leads through more than {JUMPS} hosts; is it a loop?"));
         }
         for (index, spec) in given.iter().enumerate() {
             let wanted = Wanted::of_jump(spec).map_err(|why| format!("jump host {spec:?}: {why}"))?;

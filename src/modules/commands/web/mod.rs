@@ -58,7 +58,7 @@ pub(crate) const ARGUMENTS: [Argument; 12] = [
         .refused("quorate offers only ciphers that are safe with TLS 1.2 and 1.3"),
     Argument::new("use_gssapi", Shape::Bool, "authenticate with Kerberos")
         .default("no")
-        .refused("quorate knows only basic authentication"),
+        .refused("quorate supports only basic authentication"),
 ];
 
 /// Which redirects are followed.

@@ -48,13 +48,14 @@ impl Proof {
     /// Describes the proof for the operator.
     pub(crate) fn words(&self) -> String {
         let Self { opened_by, keys, live_keys, hash_kv, .. } = self;
-        let live = live_keys.map_or_else(
-            || "not comparable, since compacted".to_owned(),
-            |keys| format!("{keys} live when the backup started"),
-        );
+        let live = match live_keys {
+            Some(live) if live == keys => ", as many as the cluster".to_owned(),
+            Some(live) => format!(", and the cluster had {live} when the backup started"),
+            None => "; the cluster has compacted that revision, so they cannot be compared".to_owned(),
+        };
         let same = hash_kv.as_ref().is_some_and(|hash| hash.live_same == Some(true));
         let same = if same { ", with the same hash" } else { "" };
-        format!("restored and opened by etcd {opened_by}: {keys} keys, {live}{same}")
+        format!("etcd {opened_by} opened the backup; it has {keys} keys{live}{same}")
     }
 }
 
@@ -272,7 +273,7 @@ pub(crate) fn same(proof: &Proof, found: Count) -> Result<(), String> {
     }
     let Proof { keys, index, .. } = proof;
     Err(format!(
-        "the restored data does not match the proven backup\nexpected {keys} keys at index {index}\nfound    {} keys at index {}",
+        "the restored data does not match the verified backup\nexpected {keys} keys at index {index}\nfound    {} keys at index {}",
         found.keys, found.index
     ))
 }
@@ -332,5 +333,15 @@ mod tests {
     fn a_store_may_grow_after_opening_but_not_shrink() {
         assert!(since(at(100, 500), at(100, 500)).is_ok() && since(at(100, 500), at(120, 530)).is_ok());
         assert!(since(at(100, 500), at(0, 3)).is_err() && since(at(100, 500), at(99, 500)).is_err());
+    }
+
+    #[test]
+    fn the_proof_compares_the_keys_in_words() {
+        let words = |live_keys| {
+            Proof { opened_by: "3.5.35".to_owned(), keys: 5, live_keys, index: 9, live_index: 9, hash_kv: None }.words()
+        };
+        assert_eq!(words(Some(5)), "etcd 3.5.35 opened the backup; it has 5 keys, as many as the cluster");
+        assert!(words(Some(4)).ends_with("it has 5 keys, and the cluster had 4 when the backup started"));
+        assert!(words(None).ends_with("so they cannot be compared"));
     }
 }

@@ -75,7 +75,7 @@ pub(crate) async fn little_memory(probe: &Probe, data: &Data) -> Result<Option<S
     let host = probe.name();
     Ok((available < needed).then(|| {
         format!(
-            "{host}: {} MiB of memory are available, but the etcd that proves its backup may need {} MiB; if memory runs out, \
+            "{host}: {} MiB of memory are available, but the etcd that verifies its backup may need {} MiB; if memory runs out, \
              the kernel kills that etcd, and the run stops before any member is touched",
             available >> 10,
             needed >> 10

@@ -117,7 +117,7 @@ fn refusal(host: &str, one: &str, other: &str, place: &Installed, hop: &Hop<'_>)
     );
     let next = format!(
         "find the reason in the logs of etcd on {one} and {other}; most often {to} rejects a peer's certificate: its \
-         subjectAltName needs the address that the member calls from, and its extendedKeyUsage needs clientAuth as well as serverAuth; then run again"
+         subjectAltName needs the address that the member connects from, and its extendedKeyUsage needs clientAuth as well as serverAuth; then run again"
     );
     refused(host, what).with_next(next).with_note(format!("to go back: {back}"))
 }

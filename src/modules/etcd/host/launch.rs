@@ -140,7 +140,7 @@ impl Launch {
         let RunningUnit { name: unit, program, .. } = unit;
         let by = &self.by;
         format!(
-            "{unit} starts etcd through {by}, and it is uncertain how the next start would go: {why}\n\
+            "{unit} starts etcd through {by}, and quorate cannot predict the next start: {why}\n\
              if the change is intended, restart the members first (`quorate run restart`); or let the unit start etcd \
              directly (`ExecStart={program} …`)"
         )

@@ -84,7 +84,7 @@ impl Roll<'_> {
              {sound} of {of} members answer reads through raft"
         );
         let failure = Failure::of(fault_of(view), *waited.cause.clone());
-        followed_by(failure, &text).with_next("fix what the wait ended for, then run again")
+        followed_by(failure, &text).with_next("fix the cause, then run again")
     }
 
     /// Returns the failure of a host of the cluster that is unreachable now: then it is unknown whether the member has caught up.

@@ -157,7 +157,10 @@ impl Roll<'_> {
         }
         if matches!(error, RemoteError::Exec(ExecError::Lost { .. })) {
             // This is reported before the next attempt: if the host does not answer, one attempt takes as long as a connect may.
-            say_of_link(self.call, "the connection was lost while the order was sent; checking whether it arrived")?;
+            say_of_link(
+                self.call,
+                "the connection was lost while the command was being sent; checking whether it arrived",
+            )?;
         }
         if self.may_have_begun(&transaction.name).await { Ok(()) } else { Err(not_begun(error)) }
     }

@@ -49,7 +49,7 @@ impl<'c> Migration<'c> {
                 let of = keys.len();
                 let names = etcd_rules::first_names(taken.iter().copied());
                 return Err(format!(
-                    "the v3 store has other values under {count} of {of} names of the v2 store ({names}): move or delete the keys of one store first; nothing was moved"
+                    "the v3 store has different values for {count} of {of} keys of the v2 store ({names}): move or delete the keys of one store first; nothing was moved"
                 ));
             }
             each(keys.iter().map(|key| self.copy(key)).collect()).await?;

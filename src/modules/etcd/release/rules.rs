@@ -10,8 +10,11 @@ use crate::writing::local::find_from_here;
 use crate::{Call, Failure};
 
 /// The argument `rules`.
-pub(crate) const RULES: Argument =
-    Argument::new("rules", Shape::Path, "a file of rules about etcd's releases, merged with quorate's own by date");
+pub(crate) const RULES: Argument = Argument::new(
+    "rules",
+    Shape::Path,
+    "a file of rules about etcd's releases; it is merged with quorate's own, and the newer row wins",
+);
 
 /// Returns the rules of this call.
 ///

@@ -184,7 +184,7 @@ pub(super) async fn plan(
         return Err(refused(
             &host,
             "the member's options name no certificate files\n\
-             with `auto-tls` or `peer-auto-tls`, etcd makes new ones at its start if the folder `fixtures` in its data directory is gone",
+             with `auto-tls` or `peer-auto-tls`, etcd makes new ones at its next start if you remove the folder `fixtures` from its data directory",
         ));
     }
     Ok(warnings)

@@ -221,11 +221,13 @@ impl Flags {
             faults.push(FlagFault::Rejected { name, value, target: target.clone(), why });
         };
         if since::ELECTION_TIMEOUT_LIMITED.holds(target) && self.election_timeout() > Duration::from_millis(50_000) {
-            let why = "2.1 and later accept at most 50000 ms (etcd v2.1.3 etcdmain/config.go, read 2026-11-24)";
+            // See etcd v2.1.3 etcdmain/config.go, read 2026-11-24.
+            let why = "2.1 and later accept at most 50000 ms";
             rejected("election-timeout", self.get("election-timeout").unwrap_or_default(), why);
         }
         if since::LISTENS_ON_ADDRESSES_ONLY.holds(target) {
-            let why = "3.2 and later listen only on IP addresses and `localhost` (etcd v3.2.32 embed/config.go, read 2026-11-24)";
+            // See etcd v3.2.32 embed/config.go, read 2026-11-24.
+            let why = "3.2 and later listen only on IP addresses and `localhost`";
             for name in ["listen-client-urls", "listen-peer-urls"] {
                 for url in self.list(name, "").iter().filter(|url| !listens(url)) {
                     rejected(name, url, why);
@@ -244,7 +246,8 @@ impl Flags {
                     rejected(
                         name,
                         url,
-                        "3.4 and later exit if an advertised address has no host (etcd v3.4.13 embed/config.go, read 2026-11-28)",
+                        // See etcd v3.4.13 embed/config.go, read 2026-11-28.
+                        "3.4 and later exit if an advertised address has no host",
                     );
                 }
                 if since::REFUSES_BRACKETED_IPV4.holds(target) && host_as_written(url).is_some_and(is_bracketed_ipv4) {
@@ -259,7 +262,8 @@ impl Flags {
         let (skip, check) = SKIP_CHECK;
         let skips = self.get(skip) == Some(check) && self.file.is_none();
         if skips && matches!(minor, (3, 5) | (3, 6)) && !knows_skip_check(target) {
-            let why = "only 3.5.32 and 3.6.13 and later know it (server/etcdmain/config.go of v3.6.8 and v3.6.16, read 2026-11-28)";
+            // See server/etcdmain/config.go of v3.6.8 and v3.6.16, read 2026-11-28.
+            let why = "only 3.5.32 and 3.6.13 and later know it";
             rejected(skip, check, why);
         }
         for (name, value) in &self.options {

@@ -8,14 +8,14 @@ use super::{Gone, Hop, Minor, Rules, WayBack};
 
 const HEAD: &str = "# What quorate knows about etcd's releases\n\n\
     Generated from `src/modules/etcd_rules/rules/rules.toml`; a test compares the two. A file of the same form (`-e etcd_rules=FILE`) can add or replace\n\
-    rows; of two rows with the same key the one with the later date applies.\n";
+    rows; if two rows have the same key, the newer one applies.\n";
 
 impl Rules {
     /// Returns the page, in Markdown.
     #[must_use]
     pub fn page(&self) -> String {
         let mut page = HEAD.to_owned();
-        page.push_str("\n## Hops\n\netcd is upgraded one minor at a time. quorate itself does the steps under \"first\" on the old minor, once all members run it.\n\n");
+        page.push_str("\n## Hops\n\netcd is upgraded one minor at a time. Before a hop, quorate does the steps in the column \"first\", while all members run the old minor.\n\n");
         page.push_str("| hop | rollback of one member | first |\n| --- | --- | --- |\n");
         for hop in &self.hops {
             let first: Vec<&str> = hop.first.iter().map(|first| first.word()).collect();
@@ -26,12 +26,15 @@ impl Rules {
             let why = hop.why.as_ref().map(|why| format!("{why}. ")).unwrap_or_default();
             let _ = writeln!(page, "- {}: {why}{} ({})", steps(hop), hop.source, hop.date);
             if let (Some(auth), Some(source)) = (&hop.auth, &hop.auth_source) {
-                let how =
-                    if hop.without_auth { "Not with auth on" } else { "With auth on only with `etcd_accept_auth_hop`" };
+                let how = if hop.without_auth {
+                    "Not with auth on"
+                } else {
+                    "With auth on, this needs `etcd_accept_auth_hop`"
+                };
                 let _ = writeln!(page, "  - {how}: {auth} ({source})");
             }
         }
-        page.push_str("\n## Minimum patches\n\nquorate does not upgrade to the next minor from a patch below these.\n\n| minor | minimum | why | source | date |\n| --- | --- | --- | --- | --- |\n");
+        page.push_str("\n## Minimum patches\n\nA cluster must run at least this patch before quorate upgrades it to the next minor.\n\n| minor | minimum | why | source | date |\n| --- | --- | --- | --- | --- |\n");
         for floor in &self.floors {
             let within = if floor.within { " (also before another patch of the minor)" } else { "" };
             let _ = writeln!(
@@ -44,7 +47,7 @@ impl Rules {
                 floor.date
             );
         }
-        page.push_str("\n## Patches that need preparation\n\nquorate does this while an earlier patch of the minor still runs.\n\n| from | first | why | source | date |\n| --- | --- | --- | --- | --- |\n");
+        page.push_str("\n## Patches that need preparation\n\nBefore it installs one of these patches or a later one, quorate does the step in the column \"first\".\n\n| from | first | why | source | date |\n| --- | --- | --- | --- | --- |\n");
         for patch in &self.patches {
             let first: Vec<&str> = patch.first.iter().map(|first| first.word()).collect();
             let (at, first) = (&patch.at, first.join(", "));
@@ -67,7 +70,7 @@ impl Rules {
                 row.source, row.date
             );
         }
-        page.push_str("\n## Options that are gone\n\netcd exits at start-up if one of these is on its command line. quorate removes or replaces them in the file that sets them, together with the\nprogram, so a rollback restores both; if only the operator can decide what replaces an option, quorate refuses the hop. If a release knows\nboth the old and the new name of an option and exits when both are set, quorate removes the old one if their values are the same. With\n`-e etcd_rewrite_options=false` quorate refuses all of these options. An option in a variable of another name (`ExecStart=… $DAEMON_ARGS`,\n`${OPTION}`) is edited where the variable's effective value is set. A unit from a package is not edited: quorate sets its command or its\nvariables again in `zz-quorate-options.conf` among the unit's drop-ins in /etc, which stays and applies from then on.\n\n| option | gone in | replacement | source | date |\n| --- | --- | --- | --- | --- |\n");
+        page.push_str("\n## Options that are gone\n\netcd exits at start-up if one of these is on its command line. quorate removes or replaces the option in the file that sets it. The file is\nswapped together with the program, so a rollback restores both.\n\n- If only the operator can decide what replaces an option, quorate refuses the hop. With `-e etcd_rewrite_options=false`, it refuses the hop\n  for any of these options.\n- Some releases know both the old and the new name of an option, and exit if both are set. If the two values are the same, quorate removes\n  the old name.\n- If the option is inside a variable (`ExecStart=… $DAEMON_ARGS`, `${OPTION}`), quorate edits the line that gives the variable its value.\n- quorate does not edit a unit from a package. It overrides the unit's command or variables in the drop-in `zz-quorate-options.conf` in /etc,\n  which stays after the upgrade.\n\n| option | gone in | replacement | source | date |\n| --- | --- | --- | --- | --- |\n");
         for gone in &self.options {
             let _ = writeln!(
                 page,
@@ -79,7 +82,7 @@ impl Rules {
                 gone.date
             );
         }
-        page.push_str("\n## Options that are stricter\n\nThe hop to the release removes them from the member's options, unless one of the options in the third column is set.\n\n| option | from | stays with | why | source | date |\n| --- | --- | --- | --- | --- | --- |\n");
+        page.push_str("\n## Options that are stricter\n\nThe hop to that release removes the option, unless one of the options in the third column is set.\n\n| option | from | stays with | why | source | date |\n| --- | --- | --- | --- | --- | --- |\n");
         for row in &self.stricter {
             let unless: Vec<String> = row.unless.iter().map(|name| format!("`{name}`")).collect();
             let (from, unless) = (dotted(row.since), unless.join(", "));

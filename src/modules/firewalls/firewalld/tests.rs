@@ -107,7 +107,7 @@ async fn a_firewall_that_does_not_run_is_changed_on_disk_if_that_is_allowed() {
     let mut bench = bench();
     bench.file("offline", "");
     let failure = bench.fails(&ROW, "{service: http, state: enabled}").await;
-    assert!(failure.msg.contains("does not run"), "{}", failure.msg);
+    assert!(failure.msg.contains("is not running"), "{}", failure.msg);
     bench.fails(&ROW, "{service: http, state: enabled, permanent: yes, immediate: yes}").await;
     let yaml = "{service: http, state: enabled, permanent: yes, immediate: yes, offline: yes}";
     let done = bench.converges(&ROW, yaml).await;

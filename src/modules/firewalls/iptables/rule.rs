@@ -7,7 +7,7 @@ use crate::contract::row::{Argument, Shape};
 
 /// The arguments that make the rule.
 pub(super) const ARGUMENTS: [Argument; 35] = [
-    Argument::new("protocol", Shape::Text, "the protocol; like most arguments, it is inverted by `!` in front"),
+    Argument::new("protocol", Shape::Text, "the protocol; a leading `!` inverts it, as it does most arguments"),
     Argument::new("source", Shape::Text, "the source address or network"),
     Argument::new("destination", Shape::Text, "the destination address or network"),
     Argument::new("match", Shape::List, "extensions to load; those that arguments need are loaded anyway").default(""),
@@ -19,10 +19,10 @@ pub(super) const ARGUMENTS: [Argument; 35] = [
     Argument::new("to_destination", Shape::Text, "with the jump DNAT: the new destination"),
     Argument::new("destination_ports", Shape::List, "several destination ports and ranges").default(""),
     Argument::new("to_source", Shape::Text, "with the jump SNAT: the new source"),
-    Argument::new("goto", Shape::Text, "a chain to go on in"),
+    Argument::new("goto", Shape::Text, "the chain in which to continue"),
     Argument::new("in_interface", Shape::Text, "the interface on which the packet arrived"),
     Argument::new("out_interface", Shape::Text, "the interface on which the packet leaves"),
-    Argument::new("fragment", Shape::Text, "only second and further fragments"),
+    Argument::new("fragment", Shape::Text, "match only the second and later fragments"),
     Argument::new("set_counters", Shape::Text, "the counters of a new rule"),
     Argument::new("source_port", Shape::Text, "the source port, or a range `first:last`"),
     Argument::new("destination_port", Shape::Text, "the destination port, or a range `first:last`"),
@@ -40,7 +40,7 @@ pub(super) const ARGUMENTS: [Argument; 35] = [
     Argument::new("match_set_flags", Shape::Text, "which addresses are looked up in the set")
         .choices(&["dst", "dst,dst", "dst,src", "src", "src,dst", "src,src"]),
     Argument::new("limit", Shape::Text, "how often the rule may match: `5/minute`"),
-    Argument::new("limit_burst", Shape::Text, "how often it may match before the limit counts"),
+    Argument::new("limit_burst", Shape::Text, "how often the rule may match before `limit` applies"),
     Argument::new("uid_owner", Shape::Text, "the user who sends the packet"),
     Argument::new("gid_owner", Shape::Text, "the group that sends the packet"),
     Argument::new("reject_with", Shape::Text, "the answer to a rejected packet; implies the jump REJECT"),
@@ -119,7 +119,7 @@ pub(super) fn words(call: &Call<'_>, ipv6: bool) -> Result<Vec<String>, &'static
         return Err("jump is TEE but `gateway` is missing");
     }
     if rule.has("match_set") != rule.has("match_set_flags") {
-        return Err("`match_set` and `match_set_flags` need each other");
+        return Err("`match_set` and `match_set_flags` must be given together");
     }
     rule.options(&[("protocol", "-p"), ("source", "-s"), ("destination", "-d")]);
     for extension in rule.list("match") {

@@ -230,7 +230,7 @@ impl HostConfig {
 
     /// Notes a setting that asks to trust any host key.
     fn not_obeyed(&mut self, d: &Directive, what: &str) {
-        self.warnings.push(format!("{}: {what} is not obeyed: host keys are always checked", d.place));
+        self.warnings.push(format!("{}: {what} has no effect: host keys are always checked", d.place));
     }
 }
 

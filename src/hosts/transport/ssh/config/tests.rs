@@ -100,7 +100,7 @@ fn settings_that_trust_any_host_key_are_named_and_not_obeyed() {
     ] {
         let config = host(&format!("# first\n{line}\n"), "etcd1").expect(line);
         let [warning] = config.warnings.as_slice() else { panic!("{line}: {:?}", config.warnings) };
-        assert!(warning.contains("config:2: ") && warning.contains(&format!("{name} is not obeyed")), "{warning}");
+        assert!(warning.contains("config:2: ") && warning.contains(&format!("{name} has no effect")), "{warning}");
         assert!(config.user_known_hosts.is_none() && config.global_known_hosts.is_none(), "{line}");
     }
 }

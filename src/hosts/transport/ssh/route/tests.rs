@@ -101,7 +101,7 @@ fn a_password_is_sent_only_to_the_target() {
 #[test]
 fn refuses_group_cycles_long_chains_and_reserved_names() {
     for (text, target, why) in [
-        ("Host a\n  ProxyJump b\nHost b\n  ProxyJump a\n", target("a"), "circle"),
+        ("Host a\n  ProxyJump b\nHost b\n  ProxyJump a\n", target("a"), "loop"),
         ("", Target { jump: vec!["a".into(); 5], ..target("x") }, "at most 4"),
         ("", target("-oProxyCommand=x"), "begins with '-'"),
         ("", target("a;b"), "contains"),

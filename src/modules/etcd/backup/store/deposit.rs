@@ -149,7 +149,7 @@ impl Deposit {
 
 /// Writes an object, reads it and removes it.
 async fn try_out(client: &Client, path: &Path) -> Result<(), String> {
-    let content = b"quorate tries whether it can write here\n";
+    let content = b"quorate checks whether it can write here\n";
     client.put(path, content.to_vec()).await?;
     let mut found = Vec::new();
     client.read(path, &mut found).await?;
@@ -158,7 +158,7 @@ async fn try_out(client: &Client, path: &Path) -> Result<(), String> {
     if found == content {
         Ok(())
     } else {
-        Err(format!("{}: the store returns other data than was written", client.url(path)))
+        Err(format!("{}: the store does not return the data that was written", client.url(path)))
     }
 }
 
