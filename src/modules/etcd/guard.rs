@@ -136,7 +136,7 @@ async fn look(
             (verdict::of(&view, host, false, view.cause_of(reason).with_remedy()), may_pass)
         }
     };
-    Ok((Choice { host: host.to_owned(), verdict, fault }, patience.is_over(&view, may_pass)))
+    Ok((Choice { host: host.to_owned(), verdict, fault }, patience.note_look(&view, may_pass)))
 }
 
 #[cfg(test)]

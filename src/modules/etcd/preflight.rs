@@ -247,7 +247,7 @@ async fn whole_cluster(call: &Call<'_>, survey: &Survey, target: &Version) -> Re
     let mut view = survey.may_stop(call.fleet, call.host, accept).await?;
     let mut patience = Patience::new();
     while let Some(what) = unsettled(&view, target).filter(|_| !call.flag("downgrade")) {
-        if patience.is_over(&view, true) {
+        if patience.note_look(&view, true) {
             let next = "find out why the leader cannot query every member's version (peer URLs, certificates, its log), then run again";
             return Err(refused(call.host, what).with_next(next));
         }

@@ -275,8 +275,8 @@ impl<'a> Plan<'a> {
 
     /// Returns the replacement of an option by another one, which may already be set, with an additional option if there is one.
     fn other(&mut self, option: &Said, name: String, value: String, kept: bool, also: Option<&str>) -> Becomes {
-        let also = also.map(pair).filter(|(name, value)| !self.is_said(option, name, value));
-        if self.is_said(option, &name, &value) {
+        let also = also.map(pair).filter(|(name, value)| !self.check_present(option, name, value));
+        if self.check_present(option, &name, &value) {
             return match also {
                 Some((name, value)) => Becomes::Other { name, value: Some(value), also: None },
                 None => Becomes::Nothing,
@@ -285,8 +285,8 @@ impl<'a> Plan<'a> {
         Becomes::Other { name, value: Some(value).filter(|_| !kept), also }
     }
 
-    /// Whether the option is already set; adds a fault if it has another value.
-    fn is_said(&mut self, option: &Said, new: &str, value: &str) -> bool {
+    /// Returns whether the option is already set, and adds a fault if it has another value.
+    fn check_present(&mut self, option: &Said, new: &str, value: &str) -> bool {
         let Some(found) = self.value(new) else { return false };
         if !same(found, value) {
             self.out.faults.push(RewriteFault::Both {

@@ -46,12 +46,12 @@ impl Patience {
         self.all_served += time;
     }
 
-    /// Whether to give up after this look: soon if it found something that does not pass by itself, or if a member has been down for a while.
-    pub(crate) fn is_over(&mut self, view: &ClusterView, may_pass: bool) -> bool {
-        self.is_over_at(Instant::now(), serving(view) == view.hosts.len(), may_pass)
+    /// Notes a look, and returns whether to give up: soon if it found something that does not pass by itself, or if a member has been down for a while.
+    pub(crate) fn note_look(&mut self, view: &ClusterView, may_pass: bool) -> bool {
+        self.note_look_at(Instant::now(), serving(view) == view.hosts.len(), may_pass)
     }
 
-    fn is_over_at(&mut self, now: Instant, all_serve: bool, may_pass: bool) -> bool {
+    fn note_look_at(&mut self, now: Instant, all_serve: bool, may_pass: bool) -> bool {
         if all_serve {
             self.all_served = now;
         }
@@ -396,7 +396,7 @@ impl Survey {
         let mut patience = Patience::new();
         loop {
             let look = self.reached().await;
-            let over = patience.is_over(&look.view, true) || begun.elapsed() > longest;
+            let over = patience.note_look(&look.view, true) || begun.elapsed() > longest;
             match self.verdict(&look.view, host, accept_downtime, 1, None).await {
                 Ok(_) => return Ok(look.view),
                 Err(reason) if over || !reason.may_pass() => {
@@ -585,7 +585,7 @@ mod tests {
         let over = |looks: &[(u64, bool)], may_pass| {
             let mut patience = Patience::new();
             let begun = patience.begun;
-            looks.iter().map(|&(at, all)| patience.is_over_at(begun + Duration::from_secs(at), all, may_pass)).collect()
+            looks.iter().map(|&(at, all)| patience.note_look_at(begun + Duration::from_secs(at), all, may_pass)).collect()
         };
         let slow: Vec<bool> =
             over(&[(3, true), (9, false), (16, false), (20, true), (34, false), (45, true), (61, true)], true);

@@ -157,7 +157,7 @@ async fn next(request: &PermissionRequest<'_>) -> Result<Choice, Failure> {
             let act = "guard".to_owned();
             (request.say)(Kind::Progress { host, act, text, done: None, total: None })?;
         }
-        let is_over = patience.is_over(&view, may_pass);
+        let is_over = patience.note_look(&view, may_pass);
         let out = request.waiting.iter().filter(|on| is_out(&view, &on.host)).cloned().collect();
         if let Some(choice) = to_mend(request, out, &said).await? {
             return Ok(choice);
