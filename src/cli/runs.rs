@@ -190,7 +190,10 @@ fn since(began: Timestamp) -> Duration {
 }
 
 fn key(standing: Standing) -> String {
-    standing.words().replace(' ', "_")
+    match standing {
+        Standing::Begun => "begun".to_owned(),
+        other => other.words().replace(' ', "_"),
+    }
 }
 
 fn counts(state: &State) -> Map<String, Value> {

@@ -438,7 +438,7 @@ pub enum Kind {
         path: String,
         /// The size in bytes.
         size: u64,
-        /// How the backup was verified: "restored and opened by etcd 2.0.5, 3123 keys".
+        /// How the backup was verified: "etcd 3.5.35 opened the backup; it has the same 5 keys as the cluster".
         proof: String,
     },
     /// A warning for the operator.

@@ -585,7 +585,10 @@ mod tests {
         let over = |looks: &[(u64, bool)], may_pass| {
             let mut patience = Patience::new();
             let begun = patience.begun;
-            looks.iter().map(|&(at, all)| patience.note_look_at(begun + Duration::from_secs(at), all, may_pass)).collect()
+            looks
+                .iter()
+                .map(|&(at, all)| patience.note_look_at(begun + Duration::from_secs(at), all, may_pass))
+                .collect()
         };
         let slow: Vec<bool> =
             over(&[(3, true), (9, false), (16, false), (20, true), (34, false), (45, true), (61, true)], true);

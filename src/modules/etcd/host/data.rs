@@ -33,8 +33,8 @@ for log; do
     exit
 done
 "#;
-/// Prints the disk usage of folders in KiB; a folder within another one is counted once.
-const SIZE: &str = r#"du -skc -- "$@" 2>/dev/null | tail -n 1 | cut -f1"#;
+/// Prints the disk usage of folders in KiB; a folder within another one is counted once. Old data that a restore has moved aside does not count.
+const SIZE: &str = r#"du -skc --exclude="$1/*.before-*" -- "$@" 2>/dev/null | tail -n 1 | cut -f1"#;
 /// `$1` a process, `$2` a directory. Succeeds if the process has a file in the directory open.
 const HOLDS: &str = r#"
 dir=$(readlink -f -- "$2") || exit 1
@@ -103,4 +103,22 @@ fn directory(host: &str, cwd: &str, dir: &str) -> Result<RemotePath, Failure> {
 
 fn text(part: Option<&[u8]>) -> Option<&str> {
     std::str::from_utf8(part?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::SIZE;
+
+    #[test]
+    fn data_that_a_restore_has_moved_aside_is_not_measured() {
+        let data = tempfile::tempdir().unwrap();
+        for (folder, size) in [("member", 64 << 10), ("member.before-01J", 4 << 20)] {
+            std::fs::create_dir(data.path().join(folder)).unwrap();
+            let bytes: Vec<u8> = (0..size).map(|at: u32| at.wrapping_mul(2_654_435_761).to_be_bytes()[0]).collect();
+            std::fs::write(data.path().join(folder).join("db"), bytes).unwrap();
+        }
+        let said = std::process::Command::new("sh").args(["-c", SIZE, "sh"]).arg(data.path()).output().unwrap().stdout;
+        let kib: u64 = String::from_utf8(said).unwrap().trim().parse().unwrap();
+        assert!((1..1024).contains(&kib), "{kib}");
+    }
 }

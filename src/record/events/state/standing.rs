@@ -37,7 +37,7 @@ impl Standing {
             Self::Done => "done",
             Self::InDoubt => "in doubt",
             Self::Failed => "failed",
-            Self::Begun => "begun",
+            Self::Begun => "partly done",
             Self::Untouched => "untouched",
         }
     }

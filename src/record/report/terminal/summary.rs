@@ -106,7 +106,7 @@ pub(super) fn left_open(state: &State, look: &Look, goes_on: bool) -> String {
                 (Tone::Failed, format!("{begun}; its outcome is unknown"))
             }
             Standing::Failed => (Tone::Failed, String::new()),
-            Standing::Begun => (Tone::Changed, ", only partly done".to_owned()),
+            Standing::Begun => (Tone::Changed, String::new()),
             Standing::Untouched => (Tone::Skipped, String::new()),
         };
         out.push_str(&look.style.paint(tone, &format!("  {}: {}{more}\n", line(&host), standing.words())));
