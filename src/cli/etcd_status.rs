@@ -54,12 +54,18 @@ pub(super) struct MemberRow {
     /// Whether the member could not be asked, so that nothing is known about it.
     #[serde(skip)]
     pub(super) not_asked: bool,
+    /// Whether the member's own host has shown that it has no process.
+    #[serde(skip)]
+    is_down: bool,
     /// The members of its cluster, as it reports them.
     #[serde(skip_serializing)]
     members: Vec<Entry>,
     /// Whether the host has no member: all members of the cluster answer on other hosts.
     #[serde(skip)]
     is_stranger: bool,
+    /// Why such a host could not be asked itself, if so.
+    #[serde(skip)]
+    why_not_asked: Option<String>,
 }
 
 /// A line of the member list.
@@ -109,7 +115,10 @@ impl MemberRow {
         let host = answer.host.as_str();
         let not_asked = answer.not_asked();
         let unknown = |note: String| Self { host: host.to_owned(), note: Some(note), not_asked, ..Self::default() };
-        let Some(result) = answer.good() else { return unknown(answer.why_not().to_owned()) };
+        let Some(result) = answer.good() else {
+            let is_down = !not_asked && answer.told.as_ref().is_some_and(|(_, result)| result.contains_key("down"));
+            return Self { is_down, ..unknown(answer.why_not().to_owned()) };
+        };
         match result.get("ansible_facts").and_then(|facts| facts.get("etcd")).map(Self::deserialize) {
             Some(Ok(row)) => Self { host: host.to_owned(), ..row },
             Some(Err(error)) => unknown(format!("invalid answer: {error}")),
@@ -117,24 +126,21 @@ impl MemberRow {
         }
     }
 
-    /// Whether the member's own host has shown that the member does not run, or does not listen.
-    fn is_down(&self) -> bool {
-        let note = self.note.as_deref().filter(|_| !self.not_asked).unwrap_or_default();
-        ["has no running process", "connection refused"].iter().any(|sign| note.contains(sign))
-    }
-
     /// Adds the row's note to those below the table.
     fn explain(&self, notes: &mut Notes) {
         let finding = match self.healthy {
-            _ if self.not_asked => Finding::NotAsked,
             _ if self.is_stranger => Finding::NoMember,
+            _ if self.not_asked => Finding::NotAsked,
             Some(true) => Finding::Incomplete,
             Some(false) => Finding::NotHealthy,
-            None if self.is_down() => Finding::Down,
+            None if self.is_down => Finding::Down,
             None => Finding::HealthUnknown,
         };
         if let Some(note) = &self.note {
             notes.add(&self.host, finding, note);
+        }
+        if let Some(why) = &self.why_not_asked {
+            notes.add(&self.host, Finding::NotAsked, why);
         }
     }
 }
@@ -198,9 +204,7 @@ fn find_strangers(rows: &mut [MemberRow]) {
     }
     for row in rows.iter_mut().filter(|row| row.id.is_none()) {
         row.is_stranger = true;
-        if !row.not_asked {
-            row.note = Some(STRANGER.to_owned());
-        }
+        row.why_not_asked = row.note.replace(STRANGER.to_owned()).filter(|_| row.not_asked);
     }
 }
 
@@ -250,7 +254,7 @@ fn as_table(rows: &[MemberRow]) -> String {
             Some(true) => "healthy",
             Some(false) => "unhealthy",
             None if row.is_stranger => "not a member",
-            None if row.is_down() => "down",
+            None if row.is_down => "down",
             None => "unknown",
         };
         row.explain(&mut notes);
@@ -310,6 +314,14 @@ mod tests {
         find_strangers(&mut rows);
         assert_eq!(verdict(&rows), Exit(3));
         assert!(as_table(&rows).contains("\nn3 is not a member: all members of the cluster answer on other hosts"));
+        let unasked = MemberRow { not_asked: true, note: Some("no such unit".to_owned()), ..row("n3", "", None) };
+        let mut rows = [member("n1", "leader"), member("n2", "follower"), unasked];
+        find_strangers(&mut rows);
+        assert!(
+            as_table(&rows).ends_with("on other hosts\nn3 could not be asked: no such unit\n"),
+            "{}",
+            as_table(&rows)
+        );
         // One of the members does not answer, so it may be on that host.
         let mut rows = [member("n1", "leader"), row("n3", "", None)];
         find_strangers(&mut rows);
@@ -318,9 +330,9 @@ mod tests {
 
     #[test]
     fn a_member_is_only_called_down_if_its_host_was_asked() {
-        let refused = |not_asked| {
+        let refused = |not_asked: bool| {
             let note = Some("n3: connection refused".to_owned());
-            as_table(&[MemberRow { note, not_asked, ..row("n3", "", None) }])
+            as_table(&[MemberRow { note, not_asked, is_down: !not_asked, ..row("n3", "", None) }])
         };
         assert!(refused(false).ends_with(" down\n\nn3 is down: connection refused\n"), "{}", refused(false));
         assert!(refused(true).ends_with(" unknown\n\nn3 could not be asked: connection refused\n"));

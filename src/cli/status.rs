@@ -48,19 +48,13 @@ struct Member {
     /// `None` if its host could not be asked.
     healthy: Option<bool>,
     note: Option<String>,
+    down: bool,
     leader: Option<bool>,
     may_stop: bool,
     why: String,
     stop_on_hold: bool,
     /// In seconds.
     gate_stays: u64,
-}
-
-impl Member {
-    /// Whether the guard refuses this member's stop because it has seen that the other one is down.
-    fn says_is_down(&self, other: &Self) -> bool {
-        other.note.is_some() && self.why.starts_with(&format!("{} is down: ", other.host))
-    }
 }
 
 impl Found {
@@ -107,7 +101,8 @@ impl Cluster {
     /// Returns why a member may stop or not, without repeating why a member is not healthy.
     fn why(&self, member: &Member) -> String {
         let is_quoted = |other: &&Member| {
-            member.says_is_down(other) || other.note.as_ref().is_some_and(|note| member.why.contains(note))
+            (other.down && member.healthy == Some(true))
+                || other.note.as_ref().is_some_and(|note| member.why.contains(note))
         };
         match self.members.iter().find(is_quoted) {
             Some(other) if !member.may_stop => format!("{} must be healthy first", other.host),
@@ -199,7 +194,7 @@ fn as_text(found: &Found) -> String {
     for member in found.members().filter(is_asked) {
         let Some(note) = &member.note else { continue };
         match member.healthy {
-            Some(_) if found.members().any(|other| other.says_is_down(member)) => {
+            Some(_) if member.down => {
                 notes.add(&member.host, Finding::Down, note);
             }
             Some(_) => notes.add(&member.host, Finding::NotHealthy, note),
@@ -313,6 +308,7 @@ mod tests {
             member.why = format!("n3 is down: {reason}; n3 must serve before another member stops");
         }
         one.members[2].note = Some(reason.to_owned());
+        one.members[2].down = true;
         one.members[2].why = "a long reason ".repeat(10);
         let text = as_text(&Found { clusters: vec![one], ..Found::default() });
         let (table, notes) = text.split_once("\n\n").unwrap();

@@ -91,7 +91,11 @@ fn etcd_restart_starts_with_broken_members_but_never_on_other_data() {
     };
     wait_until("the unit has failed", HEALTHY, has_failed).unwrap();
     let status = Quorate::new(&lab, &["status"]).hosts(&lab.inventory(), &lab.ssh_config()).run();
-    status.ended(11).says(&["etcd is not running", "a restart costs nothing", "etcd3 must serve before"]);
+    status.ended(11).says(&[
+        "etcd3 is down: etcd is not running",
+        "a restart costs nothing",
+        "no: etcd3 must be healthy first",
+    ]);
 
     // The cause is still there.
     let before = starts(&lab);

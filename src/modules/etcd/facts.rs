@@ -10,11 +10,15 @@ use super::UNIT;
 use super::cluster::{at_work, quorum};
 use super::host::certificates;
 use super::host::facts::{Facts, cluster_text};
+use super::host::failures::is_not_running;
 
 /// The row of `etcd_facts` in the table of modules.
 pub(crate) const ROW: Row = Row {
     arguments: &[UNIT],
-    returns: &[("ansible_facts.etcd", "unit, process, data, member, version, leader, indices, members, certificates")],
+    returns: &[
+        ("ansible_facts.etcd", "unit, process, data, member, version, leader, indices, members, certificates"),
+        ("down", "true if the task fails because the member has no process"),
+    ],
     facts: &["etcd"],
     check: CheckMode::Runs,
     module: Some(&EtcdFacts),
@@ -35,7 +39,8 @@ impl Module for EtcdFacts {
                 let facts = Facts::gather(call.fleet, &call.probe, unit).await?;
                 facts.awaited_view(&call).await.map(|view| (facts, view))
             };
-            let (facts, view) = quorum::or_lost(call.fleet, unit, asked.await).await?;
+            let asked = asked.await.map_err(|failure| mark_down(&call, failure));
+            let (facts, view) = quorum::or_lost(call.fleet, unit, asked).await?;
             let alarms: Vec<String> = view.alarms.iter().map(ToString::to_string).collect();
             let note = view
                 .read
@@ -83,4 +88,12 @@ impl Module for EtcdFacts {
             Ok(Outcome { result, ..Outcome::default() })
         })
     }
+}
+
+/// Adds `down` to a failure that is due to a member without a process.
+fn mark_down(call: &Call<'_>, mut failure: Failure) -> Failure {
+    if is_not_running(call.fleet, &failure) {
+        failure.result.insert("down".to_owned(), true.into());
+    }
+    failure
 }

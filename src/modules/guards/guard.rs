@@ -191,6 +191,8 @@ pub struct Member {
     pub may_stop: Result<String, String>,
     /// Whether its host could not be asked, so that nothing is known about it.
     pub not_asked: bool,
+    /// Whether its own host has shown that it does not run, or does not listen.
+    pub down: bool,
 }
 
 /// A guard for tasks of any kind: it finds the members, decides which may be stopped, and waits until they are back.

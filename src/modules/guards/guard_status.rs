@@ -112,6 +112,7 @@ fn unasked(all: &[Searched]) -> Option<Cluster> {
             leads: None,
             may_stop: Err(unasked.advice()),
             not_asked: true,
+            down: false,
         })
     };
     let members: Vec<Member> = all.iter().filter_map(member).collect();
@@ -133,6 +134,7 @@ fn member(of: &Member, all: &[Searched]) -> Value {
         "unit": of.unit,
         "healthy": if of.not_asked { Value::Null } else { of.health.is_ok().into() },
         "note": of.health.as_ref().err(),
+        "down": of.down,
         "leader": of.leads,
         "may_stop": of.may_stop.is_ok(),
         "why": why,

@@ -3,6 +3,7 @@
 use crate::Failure;
 use crate::etcd::cluster::survey::{Look, is_lost};
 use crate::etcd::host::facts::is_not_asked;
+use crate::etcd_rules::Absence;
 use crate::etcd_rules::{Health, Rank};
 use crate::guards::guard::{Cluster, Member, OnHost, PermissionRequest};
 
@@ -34,6 +35,7 @@ pub(super) async fn clusters(request: &PermissionRequest<'_>) -> Vec<Cluster> {
                 Ok(member) => member.read.clone().map(drop),
                 Err(why) => Err(why.clone()),
             };
+            let down = stopped.is_some() || view.absent.get(host) == Some(&Absence::Down);
             let small = around.voters() < 3;
             let may_stop = match around.survey.verdict(&view, host, small, 1, None).await {
                 Ok(_) => Ok(permission_reason(&view, host, Rank::Follower)),
@@ -49,6 +51,7 @@ pub(super) async fn clusters(request: &PermissionRequest<'_>) -> Vec<Cluster> {
                 leads,
                 may_stop,
                 not_asked: not_asked.contains(host),
+                down,
             });
         }
         left.retain(|on| !view.hosts.contains_key(&on.host));
@@ -78,10 +81,11 @@ async fn if_stopped(request: &PermissionRequest<'_>, host: &str) -> Option<Strin
 fn alone(on: &OnHost, failure: &Failure, may_stop: Option<String>) -> Cluster {
     let not_asked = is_not_asked(failure) || is_lost(failure);
     let health = Err(failure.cause.summary().without_host(&on.host).to_string());
+    let down = may_stop.is_some();
     let may_stop =
         may_stop.ok_or_else(|| if not_asked { "it cannot be asked" } else { "it is not serving" }.to_owned());
     let host = on.host.clone();
     let unit = on.units.join(", ");
-    let member = Member { host, unit, health, leads: None, may_stop, not_asked };
+    let member = Member { host, unit, health, leads: None, may_stop, not_asked, down };
     Cluster { name: "etcd, unknown cluster".to_owned(), members: vec![member], problem: None }
 }

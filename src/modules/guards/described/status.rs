@@ -56,6 +56,7 @@ impl Described {
             leads: (!of.leader.is_empty() && seen.is_healthy() && seen.votes != Some(false)).then_some(seen.leads),
             may_stop: may_stop(members, seen, of, missing),
             not_asked: seen.lost.is_some(),
+            down: false,
         })
     }
 }
