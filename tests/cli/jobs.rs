@@ -128,3 +128,13 @@ fn enable_leaves_no_files_when_it_fails_and_disable_removes_all() {
     machine.ends(0, "quorate job disable day && quorate job disable day");
     assert!(!machine.files_in("/etc/systemd/system").contains("quorate"));
 }
+
+#[test]
+fn a_check_does_not_pass_silently_with_what_a_timer_lacks() {
+    let machine = Machine::with_job();
+    let said = stderr(&machine.ends(0, "ANSIBLE_VAULT_PASSWORD_FILE=$PWD/password quorate job check night"));
+    assert!(said.contains("this check uses ANSIBLE_VAULT_PASSWORD_FILE from your shell"), "{said}");
+    machine.0.file("etc/quorate/jobs/night.toml", &format!("{JOB}options = ['--ask-vault-pass']\n"));
+    let said = stderr(&machine.ends(5, "quorate job check night"));
+    assert!(said.contains("`--ask-vault-pass` asks on a terminal, and job night has none"), "{said}");
+}

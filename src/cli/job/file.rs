@@ -196,6 +196,12 @@ impl Job {
         words
     }
 
+    /// Returns an option of the job that asks the operator something.
+    pub(super) fn question(&self) -> Option<&str> {
+        let asks = |word: &&str| word.starts_with("--ask-") || ["-k", "-K", "--step"].contains(word);
+        self.options.iter().map(String::as_str).find(asks)
+    }
+
     /// Returns the arguments that only do the static checks.
     pub(super) fn check(&self, credentials: Vec<String>) -> Vec<String> {
         let mut words = self.arguments(credentials);

@@ -15,16 +15,38 @@ use super::user;
 use crate::cli::console::{self, refuse};
 use crate::cli::exit::Exit;
 use crate::events::Fault;
+use crate::report::escaped_line;
 
 /// Does the static checks of a job's run, which print what is wrong.
 pub(super) fn check(job: &Job) -> Result<(), Exit> {
     let credentials = credentials_of(job)?;
     let environment = credentials.environment().map_err(|why| refuse(Fault::Input, &why))?;
+    if let Some(option) = job.question() {
+        let why = format!(
+            "`{option}` asks on a terminal, and job {} has none\n  help: `quorate job --help` says where a job's passwords go",
+            job.name
+        );
+        return Err(refuse(Fault::Input, &why));
+    }
+    warn_of_own_settings(&environment);
     let mut check = command(job, &credentials)?;
     check.args(job.check(credentials.options())).envs(environment).stdout(Stdio::null());
     match exit_of(finished(check)?) {
         Exit::DONE => Ok(()),
         exit => Err(exit),
+    }
+}
+
+/// Names the settings that the check has from its caller's environment, and the job's service lacks.
+fn warn_of_own_settings(of_job: &[(String, String)]) {
+    let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
+    let settings = names.filter(|name| name.starts_with("ANSIBLE_") || name == "QUORATE_ANSIBLE_PYTHON");
+    let own: Vec<String> = settings.filter(|name| of_job.iter().all(|(known, _)| known != name)).collect();
+    if !own.is_empty() {
+        console::say(&escaped_line(&format!(
+            "[WARNING]: this check uses {} from your shell, which the job's timer does not have; check again without that",
+            own.join(", ")
+        )));
     }
 }
 
