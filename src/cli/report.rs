@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::arguments::{Format, Report as Arguments};
 use super::exit::Exit;
-use super::{console, plan, written};
+use super::{console, plan, resume, written};
 use crate::events::{Fault, Sink, SinkError, State};
 use crate::journal::{Journal, JournalError, Reading, StateDir};
 use crate::report::{Folded, Head, JsonLines, Look, Plan, Short, Style, Terminal, escaped_line, junit, page};
@@ -15,9 +15,18 @@ const NAMED: usize = 10;
 
 /// Shows the run.
 pub(super) fn run(arguments: &Arguments) -> Exit {
-    if arguments.short || arguments.html.is_some() || arguments.junit.is_some() {
-        return summarized(arguments).unwrap_or_else(|error| console::refuse(error.fault(), &error.to_string()));
-    }
+    let exit = if arguments.short || arguments.html.is_some() || arguments.junit.is_some() {
+        summarized(arguments).unwrap_or_else(|error| console::refuse(error.fault(), &error.to_string()))
+    } else {
+        in_full(arguments)
+    };
+    // The report has named a journal that cannot be read.
+    let state = StateDir::from_environment(arguments.state_dir.as_deref());
+    let _ = state.and_then(|state| resume::note_successor(&state, &state.find(&arguments.run)?));
+    exit
+}
+
+fn in_full(arguments: &Arguments) -> Exit {
     match shown(arguments) {
         Ok((text, reading)) => {
             let told = console::answer(&String::from_utf8_lossy(&text));

@@ -51,13 +51,45 @@ fn resumed(arguments: &Arguments) -> Result<Exit, Exit> {
         return Err(console::refuse(Fault::Locked, &format!("run {id} is still running; wait until it ends")));
     }
     if past.is_done(&due) {
-        console::say(&format!("run {id} is done; nothing is left to do"));
+        let named = arguments.run.as_ref().and_then(|name| state.find(name).ok()).filter(|named| named != id);
+        let continued = named.map(|named| format!("run {named} was continued by a later one: ")).unwrap_or_default();
+        console::say(&format!("{continued}run {id} is done; nothing is left to do"));
         if arguments.run.is_none() {
             name_unfinished(&past::unfinished(&state, &due).map_err(fault)?);
         }
         return Ok(Exit::DONE);
     }
+    if let Some(later) = past::successor(&state, &past).map_err(fault)? {
+        if !past.has_due(&due) {
+            return Err(console::refuse(Fault::Input, &overtaken(&past, &later)));
+        }
+        console::say(&format!(
+            "[WARNING]: the later run {later} has succeeded; this repeats the arguments of run {id}"
+        ));
+    }
     repeat(past, &state, arguments)
+}
+
+/// Says that a run needs no resuming, whatever its own last lines advise, if a later one has done its work.
+pub(super) fn note_successor(state: &StateDir, id: &str) -> Result<(), JournalError> {
+    let past = Past::read(state, id)?;
+    if let Some(later) = past::successor(state, &past)?
+        && !past.has_due(&due::of_all(state)?)
+    {
+        console::say(&format!("note: do not resume this run: the later run {later} of its playbook has succeeded"));
+    }
+    Ok(())
+}
+
+/// Returns why a run is not resumed after a later one of its playbook has succeeded with other arguments.
+fn overtaken(past: &Past, later: &str) -> String {
+    let (words, folder) = past.state.invoked.clone().unwrap_or_default();
+    let command = shlex::try_join(words.iter().map(String::as_str)).unwrap_or_else(|_| words.join(" "));
+    format!(
+        "run {} is out of date: the later run {later} of {} has succeeded with other arguments, and resuming could undo its work\n  \
+         help: to apply the old arguments anyway, run `quorate {command}` in {folder}",
+        past.id, past.state.playbook
+    )
 }
 
 /// Repeats the run's command from the first unfinished playbook on.

@@ -211,7 +211,7 @@ fn a_task_that_was_cut_off_or_is_skipped_now_still_has_its_handlers() {
         ),
         format!("{{block: [{{{CHANGE}, notify: restart, tags: first}}, {{{WAIT}}}]}}"),
     ] {
-        let quorate = with(&format!("  tasks:\n  - {task}\n{handlers}"));
+        let quorate = with(&format!("  tasks:\n  - {{ping: {{}}, tags: first}}\n  - {task}\n{handlers}"));
         quorate.interrupt(&RUN, "-KILL");
         quorate.succeeds(&[&RUN[..], &["--skip-tags", "first"]].concat());
         assert_eq!(quorate.log(), "restart", "{task}");
@@ -314,4 +314,29 @@ fn a_handler_that_the_playbook_has_lost_is_named_once() {
     let text = quorate.succeeds(&RUN);
     assert!(text.contains("the handler `restart` did not run on h1") && text.contains("no longer has it"), "{text}");
     assert!(!quorate.succeeds(&RUN).contains("restart"));
+}
+
+#[test]
+fn a_damaged_journal_is_named_and_a_deleted_one_stops_no_run() {
+    let quorate = plain();
+    let run = quorate.interrupt(&RUN, "-KILL");
+    let journal = quorate.at(&format!("state/runs/{run}/journal.jsonl"));
+    std::fs::write(&journal, std::fs::read_to_string(&journal).unwrap().replace("restart", "Restart")).unwrap();
+    assert!(quorate.succeeds(&RUN).contains(&format!("the journal of run {run} is damaged")));
+    std::fs::remove_file(&journal).unwrap();
+    assert!(!quorate.succeeds(&RUN).contains(&run));
+}
+
+#[test]
+fn resuming_does_not_undo_what_a_later_run_has_done() {
+    let quorate = plain();
+    let old = quorate.interrupt(&[&RUN[..], &["-e", "size=6"]].concat(), "-KILL");
+    quorate.succeeds(&[&RUN[..], &["-e", "size=7"]].concat());
+    let (new, runs) = (quorate.newest(), quorate.runs());
+    let report = quorate.succeeds(&["report", &old, "--short"]);
+    assert!(report.contains(&format!("do not resume this run: the later run {new} ")), "{report}");
+    let refused = quorate.run(&["resume", &old]);
+    let text = stderr(&refused);
+    assert_eq!((code(&refused), quorate.runs()), (5, runs), "{text}");
+    assert!(text.contains(&format!("run {old} is out of date")) && text.contains("size=6"), "{text}");
 }

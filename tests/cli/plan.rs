@@ -42,7 +42,7 @@ fn a_task_that_fails_only_in_a_plan_is_not_called_refused() {
     assert!(code(&output) == 2 && text.contains("the check could not go on at `Judge` (p.yml:5:5)\n"), "{text}");
     assert!(text.contains("if this task needs what an earlier task does, a run can succeed here"), "{text}");
     assert!(
-        text.contains("the plan is not complete") && !text.contains("REFUSED") && !text.contains("would not"),
+        text.contains("the plan is incomplete") && !text.contains("REFUSED") && !text.contains("would be refused"),
         "{text}"
     );
     assert_eq!(code(&quorate.run(&["run", "p.yml", "-i", "inv"])), 0, "the run itself succeeds");

@@ -71,7 +71,7 @@ fn ambiguity(exec: &Command, own: &[String], command: &[String], word: &str) -> 
     };
     format!(
         "`{word}` may be meant for quorate or for `{program}`; nothing was run\n  \
-         for quorate: {for_quorate}\n  for {program}: {}",
+         for {program}: {}\n  for quorate: {for_quorate}",
         shown(own, command)
     )
 }
@@ -144,7 +144,7 @@ mod tests {
             assert!(read(&format!("exec all reboot {words}")).is_err(), "{words}");
         }
         let wanted = "`-i` may be meant for quorate or for `uname`; nothing was run\n  \
-            for quorate: quorate exec all -i inv -b -- uname -r\n  for uname: quorate exec all -- uname -i inv -r -b";
+            for uname: quorate exec all -- uname -i inv -r -b\n  for quorate: quorate exec all -i inv -b -- uname -r";
         assert_eq!(read("exec all uname -i inv -r -b").unwrap_err(), wanted);
     }
 }

@@ -19,7 +19,7 @@ pub(super) struct Past {
 }
 
 impl Past {
-    fn read(state: &StateDir, id: &str) -> Result<Self, JournalError> {
+    pub(super) fn read(state: &StateDir, id: &str) -> Result<Self, JournalError> {
         let events = Journal::read(state, id)?.events;
         let state = State::of(&events);
         let asked = state.invoked.as_ref().and_then(|(words, _)| asked_for(words));
@@ -51,7 +51,7 @@ impl Past {
 
     /// Whether it has left handlers due. Those that Ansible would have forgotten count for the run that notified them, and others for the last run that
     /// took them over.
-    fn has_due(&self, due: &[Due]) -> bool {
+    pub(super) fn has_due(&self, due: &[Due]) -> bool {
         due.iter()
             .any(|due| due.handlers.iter().any(|one| *(if one.after_failure { &one.run } else { &due.run }) == self.id))
     }
@@ -107,6 +107,12 @@ impl Past {
         part.unwrap_or_default()
     }
 
+    /// Returns its inventories: hosts of the same name in another one may be other machines.
+    fn inventories(&self) -> Vec<PathBuf> {
+        let sources = self.asked.iter().flat_map(|asked| &asked.connection.inventory);
+        sources.map(|source| lies(&self.state, source)).collect()
+    }
+
     /// Whether this run was limited to some of the tasks and the other one did not have the same limits.
     fn is_less_than(&self, other: &Self) -> bool {
         let tasks = self.tasks();
@@ -120,6 +126,7 @@ impl Past {
         let of_another = there.ended == Some(0);
         here.ended == Some(0)
             && !self.is_less_than(earlier)
+            && (of_another || self.inventories() == earlier.inventories())
             && lies(here, &here.playbook) == lies(there, &left)
             && (of_another || there.hosts.iter().all(|host| here.hosts.contains(host)))
     }
@@ -179,6 +186,14 @@ pub(super) fn named(state: &StateDir, name: &str, due: &[Due]) -> Result<Past, J
         }
     }
     Ok(past)
+}
+
+/// Returns the ID of the newest run that has done the work of an unfinished one, with whatever arguments.
+pub(super) fn successor(state: &StateDir, past: &Past) -> Result<Option<String>, JournalError> {
+    if !past.is_run() || past.state.ended == Some(0) {
+        return Ok(None);
+    }
+    Ok(all(state)?.take_while(|later| later.id > past.id).find(|later| later.did(past)).map(|later| later.id))
 }
 
 /// Finds the newest run of a playbook. If that did nothing, and the run before it is an unfinished one of the same playbook, that one is meant: the

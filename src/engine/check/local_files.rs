@@ -83,6 +83,12 @@ impl TaskFiles<'_> {
         let folder = &self.planned.folder;
         let templates = &self.run.templates;
         let mut found = self.row.preflight_local.map(|check| check(args, folder)).unwrap_or_default();
+        let role = self.chain.iter().rev().find_map(|directives| directives.role.as_deref());
+        if let Some(own) = role.and_then(|role| role_files::lacking(self.row, role, args)) {
+            for problem in found.iter_mut().filter(|problem| problem.help.is_none()) {
+                problem.help = Some(format!("the role does not have {} either", own.display()));
+            }
+        }
         found.extend(modules::locked_source(self.row, args, folder, templates.vault()));
         found.extend(modules::template::malformed(self.row, args, folder, templates));
         // A task that is skipped may lack what its arguments need.

@@ -80,3 +80,11 @@ pub(super) fn in_written(row: &Row, role: Option<&Role>, args: &mut Node) {
         }
     }
 }
+
+/// Returns where the role would keep a file that these arguments name, if it does not have that file.
+pub(super) fn lacking(row: &Row, role: &Role, args: &Node) -> Option<PathBuf> {
+    let files = row.role_files.iter().filter(|file| matches!(file.named_by, NamedBy::Value));
+    let mut names = files.filter_map(|file| Some((file.folder, args.get(file.argument)?.as_str()?)));
+    let (folder, name) = names.find(|(_, name)| !name.starts_with(['/', '~']))?;
+    Some(role.path.join(folder).join(name))
+}

@@ -229,6 +229,12 @@ fn output(call: &Call<'_>, shown: Value, ran: &Ran) -> Map<String, Value> {
 fn not_run(argv: &[String], rc: i32, stderr: &str) -> Option<String> {
     let by_us = matches!(rc, 126 | 127) && argv.first().is_some_and(|program| !program.ends_with("timeout"));
     let rest = stderr.strip_prefix("timeout: failed to run command ").filter(|_| by_us)?;
+    if matches!(argv, [line] if rc == 127 && line.contains(' ')) {
+        return Some(format!(
+            "cannot run {}; no shell reads this line: use the module `shell` for that",
+            rest.trim_end()
+        ));
+    }
     Some(format!("cannot run {rest}"))
 }
 
@@ -249,6 +255,10 @@ mod tests {
     #[test]
     fn a_missing_program_is_named_without_the_one_that_runs_it() {
         let why = |program: &str, rc, text| not_run(&[program.to_owned()], rc, text);
+        assert_eq!(
+            why("a | b", 127, "timeout: failed to run command 'a | b': No such file or directory").unwrap(),
+            "cannot run 'a | b': No such file or directory; no shell reads this line: use the module `shell` for that"
+        );
         let text = "timeout: failed to run command 'unmae': No such file or directory";
         assert_eq!(why("unmae", 127, text).as_deref(), Some("cannot run 'unmae': No such file or directory"));
         assert_eq!(

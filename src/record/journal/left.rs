@@ -34,7 +34,8 @@ impl Left {
     pub fn of(backlog: &Backlog) -> Result<Self, JournalError> {
         let mut runs = Vec::new();
         for id in backlog.runs()? {
-            if backlog.state.run(&id)?.exists() {
+            // The operator may have deleted the journal.
+            if backlog.state.run(&id)?.join("journal.jsonl").try_exists().unwrap_or(true) {
                 runs.push(Listed::read(backlog, id)?);
             } else {
                 backlog.strike(&id)?;

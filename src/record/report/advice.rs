@@ -35,7 +35,8 @@ pub(super) fn unfinished(state: &State) -> String {
         _ if !is_resumable(state) => again,
         Some(0) => format!("{again} runs the handlers that are still due"),
         Some(1..DETACHED) => format!("fix the cause; then {again} continues the run"),
-        Some(_) | None => format!("{again} continues the run; it checks every host again"),
+        Some(_) => format!("{again} continues the run; until then, the hosts finish their current work by themselves"),
+        None => format!("{again} continues the run; it checks every host again"),
     }
 }
 

@@ -52,7 +52,7 @@ impl PreparedTask<'_> {
         {
             let what = unit.as_deref().unwrap_or("the host");
             let msg = format!("{what} has been restarted since run {} notified this handler", inheritance.run);
-            self.engine.warn_once(format!("{on} needs no second restart: {msg}"));
+            self.engine.warn_once(format!("{on} is not restarted again, and counts as changed: {msg}"));
             return Ok(Some(self.outcome_without_restart(unit, msg)));
         }
         // The module reports a host that does not answer.

@@ -167,7 +167,10 @@ impl Backup {
         let (expected, whole) = match self.is_plain {
             true => (
                 sha256,
-                format!("the whole cluster back to this snapshot of etcd {}, a file from {taken}", self.version),
+                format!(
+                    "the whole cluster back to this snapshot of etcd {}.{}, a file from {taken}",
+                    self.version.major, self.version.minor
+                ),
             ),
             false => (cluster_id, format!("the whole cluster {cluster_id} back to the state of {host} at {taken}")),
         };

@@ -79,7 +79,7 @@ fn over(code: u8, untouched: &[&str]) -> Kind {
 fn came(parts: &[&[Kind]]) -> String {
     let kinds = std::iter::once(run_of(false)).chain(parts.iter().flat_map(|part| part.iter().cloned()));
     let state = State::of(&events(kinds.collect()));
-    state.standings().iter().map(|(_, standing)| standing.words().chars().next().unwrap()).collect()
+    state.standings().iter().map(|(_, standing)| format!("{standing:?}").to_lowercase().remove(0)).collect()
 }
 
 #[test]
