@@ -67,10 +67,17 @@ fn a_leftover_etcd_of_a_killed_backup_does_not_block_the_next_run() {
     let members = control.lab.members();
     let list = "systemctl list-units --no-legend --state=active 'quorate-proof-*'; true";
     let proving = || -> String { members.iter().map(|host| control.said(&host.name, &["sh", "-c", list])).collect() };
-    wait_until("a backup to be proven", HEALTHY, || {
+    let backs_up = |event: &serde_json::Value| event["act"].as_str().is_some_and(|act| act.starts_with("back up"));
+    run.wait_for("a backup starts", |events| events.iter().any(backs_up).then_some(()));
+    wait_until("a backup to be verified", HEALTHY, || {
         assert!(!run.ended(), "{}", run.text());
-        let found = proving();
-        if found.is_empty() { Err("none is".to_owned()) } else { Ok(()) }
+        // The run stands still while the hosts are asked, or it could end that etcd before it is killed.
+        run.signal("STOP");
+        if !proving().is_empty() {
+            return Ok(());
+        }
+        run.signal("CONT");
+        Err("none is".to_owned())
     })
     .unwrap();
     run.kill();
