@@ -39,7 +39,8 @@ fn a_run_stops_after_the_current_member_or_detaches_and_is_resumed() {
     let detached = run.end();
     detached.ended(143);
     let told = format!("detached from {}, where quorate had started to stop", transaction.host);
-    detached.mentions(&[&told, "; `quorate resume 0", "` checks it"]);
+    let id = detached.events[0]["run"].as_str().unwrap();
+    detached.mentions(&[&told, &format!("`quorate resume {id}` checks it")]);
     assert_eq!(transaction.outcome(), "done");
 
     let mut run = control.resume().start();
