@@ -13,7 +13,7 @@ pub(super) struct Past {
     pub(super) id: String,
     pub(super) state: State,
     /// Whether its journal has more than one line.
-    begun: bool,
+    has_started: bool,
     /// The run's arguments, if its journal contains them and this version of quorate accepts them.
     pub(super) asked: Option<Box<Run>>,
 }
@@ -23,7 +23,7 @@ impl Past {
         let events = Journal::read(state, id)?.events;
         let state = State::of(&events);
         let asked = state.invoked.as_ref().and_then(|(words, _)| asked_for(words));
-        Ok(Self { id: id.to_owned(), begun: events.len() > 1, asked, state })
+        Ok(Self { id: id.to_owned(), has_started: events.len() > 1, asked, state })
     }
 
     /// Returns the index of the first unfinished playbook of the run's command, from 0: the run's own playbook, or the next one if that
@@ -59,7 +59,7 @@ impl Past {
     /// Whether it ended before it did anything: it was killed at once, or another run had its hosts.
     fn did_nothing(&self, state: &StateDir) -> bool {
         let was_locked_out = self.state.ended == Some(Fault::Locked.exit_code()) && self.state.recap.is_empty();
-        was_locked_out || (!self.begun && !Journal::is_being_written(state, &self.id).unwrap_or(false))
+        was_locked_out || (!self.has_started && !Journal::is_being_written(state, &self.id).unwrap_or(false))
     }
 
     /// Whether it is a real run of a playbook, as far as its journal says.
