@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use crate::engine::Gathering;
 use crate::inventory::{truth, written_path};
+use crate::transport::SshArgumentText;
 
 /// Defaults for all plays that set nothing else.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -14,6 +15,8 @@ pub(super) struct Defaults {
     pub(super) force_handlers: bool,
     /// `remote_port`
     pub(super) remote_port: Option<u16>,
+    /// `ssh_args`, `ssh_common_args` and `ssh_extra_args`
+    pub(super) ssh_arguments: [Option<SshArgumentText>; 3],
     /// `ansible_managed`
     pub(super) managed: Option<String>,
     /// `gathering`

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use indexmap::IndexMap;
-use secrecy::SecretString;
 
 use super::arguments::{Connection, Output};
 use super::console::refuse;
@@ -45,6 +44,7 @@ pub(super) fn options(
     options.forks = connection.forks.unwrap_or(options.forks);
     options.identity.clone_from(&connection.private_key);
     options.jump.clone_from(&connection.jump);
+    options.ssh_arguments.clone_from(&connection.defaults.ssh_arguments);
     options.connect_timeout = connection.ssh_timeout.map(Duration::from_secs);
     options.extra.clone_from(&search.extra);
     options.search = Search { playbook: options.search.playbook, ..search };
@@ -113,8 +113,8 @@ fn inventory_dir(sources: &[String]) -> Option<PathBuf> {
 pub(super) fn connector(connection: &Connection, run: &Run) -> Result<Arc<SshConnector>, Exit> {
     let connector = ssh(connection);
     let mut wrong: IndexMap<String, Vec<String>> = IndexMap::new();
-    for target in run.routes() {
-        if let Err(ConnectError::Config { host, detail }) = connector.check(&target) {
+    for (target, login) in run.logins() {
+        if let Err(ConnectError::Config { host, detail }) = connector.check_with(&target, &login) {
             let hosts = wrong.entry(detail).or_default();
             if !hosts.contains(&host) {
                 hosts.push(host);
@@ -144,7 +144,7 @@ fn ssh(connection: &Connection) -> SshConnector {
         config_file: connection.ssh_config.clone(),
         known_hosts: connection.known_hosts.iter().cloned().collect(),
         // Without a terminal to ask on, the key stays locked, and the login error says so.
-        ask: Some(Arc::new(|prompt| rpassword::prompt_password(prompt).ok().map(SecretString::from))),
+        ask: Some(Arc::new(super::secret::for_login)),
         ..SshOptions::default()
     })
 }

@@ -58,6 +58,11 @@ pub(super) fn perform(
         operator: operator(state),
         secrets,
     };
+    let (stopped, waiting) = (means.interrupt.clone(), Arc::clone(connector));
+    runtime.spawn(async move {
+        stopped.stopping().await;
+        waiting.stop_waiting();
+    });
     // On a worker thread, where the sessions are: each answer of a host would have to wake the thread that waits here.
     let work = runtime.spawn(async move {
         // A file size limit is then an error like a full disk, and does not kill quorate (setrlimit(2), SIGXFSZ).

@@ -6,6 +6,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use secrecy::SecretString;
+use zeroize::Zeroizing;
 
 use crate::inventory::text_of;
 
@@ -33,6 +34,24 @@ pub(super) fn asked(prompt: &str) -> Result<SecretString, String> {
         let prompt = prompt.trim_end_matches([':', ' ']);
         format!("cannot ask for the {prompt}: {error}; without a terminal, use --become-password-file or an SSH key")
     })
+}
+
+/// Asks for a passphrase, a password or a code as `ssh` does: on the terminal, or through the program in `SSH_ASKPASS` (ssh(1), ENVIRONMENT).
+pub(super) fn for_login(prompt: &str) -> Option<SecretString> {
+    let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
+    let has_display = variable("DISPLAY").or_else(|| variable("WAYLAND_DISPLAY")).is_some();
+    let uses_program = match variable("SSH_ASKPASS_REQUIRE").as_deref() {
+        Some("force") => true,
+        Some("never") => false,
+        Some("prefer") => has_display,
+        _ => has_display && File::open("/dev/tty").is_err(),
+    };
+    let Some(program) = variable("SSH_ASKPASS").filter(|_| uses_program) else {
+        return crate::report::without_bars(|| asked(prompt).ok());
+    };
+    let ran = std::process::Command::new(program).arg(prompt).output().ok().filter(|ran| ran.status.success())?;
+    let printed = Zeroizing::new(String::from_utf8(ran.stdout).ok()?);
+    Some(printed.lines().next().unwrap_or_default().into())
 }
 
 /// Returns the first line of a file that belongs to the current user and that no other user can read.

@@ -15,10 +15,10 @@ use super::defaults::VaultSettings;
 use super::exit::Exit;
 use super::{console, vault_passwords};
 use crate::engine::Gathering;
-use crate::inventory::connection::{Jump, ssh_arguments};
+use crate::inventory::connection::{SSH_ARGUMENTS, ssh_arguments};
 use crate::inventory::{truth, written_path};
 use crate::report::escaped_line;
-use crate::transport::Target;
+use crate::transport::SshArgumentText;
 
 /// Applies the settings to everything that the command line leaves open, and reads the vault passwords.
 ///
@@ -162,25 +162,23 @@ impl Setting {
         let wrong = |why: String| format!("{}: {why}", self.name);
         let mut words = shlex::split(&self.value).ok_or_else(|| wrong("a quote is not closed".to_owned()))?;
         // The one option that names a file with settings instead of a setting.
+        let mut rest = self.value.clone();
         if let Some(at) = words.iter().position(|word| word == "-F").filter(|at| at + 1 < words.len()) {
             let file: Vec<String> = words.drain(at..at + 2).collect();
             let file = file.last().map(|file| written_path(Path::new(""), file));
             connection.ssh_config = connection.ssh_config.take().or(file);
+            rest = shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default();
         }
-        let rest = shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default();
         let said = ssh_arguments(&rest).map_err(wrong)?;
-        let number = |text: &str| text.parse::<u64>().map_err(|_| self.expected("expected a number"));
-        if let Some(jumps) = said.jumps.filter(|_| connection.jump.is_empty()) {
-            let none = jumps.is_empty().then(|| Target::DIRECT.to_owned());
-            connection.jump = jumps.iter().map(Jump::to_string).chain(none).collect();
-        }
         connection.user = connection.user.take().or(said.user);
-        connection.private_key =
-            connection.private_key.take().or(said.identity.map(|path| written_path(Path::new(""), &path)));
-        let port = said.port.map(|port| port.parse().map_err(|_| self.expected("expected a number"))).transpose()?;
-        connection.defaults.remote_port = connection.defaults.remote_port.or(port);
-        if let Some(timeout) = &said.timeout {
-            connection.ssh_timeout.get_or_insert(number(timeout)?);
+        let defaults = &mut connection.defaults;
+        defaults.remote_port = defaults.remote_port.or_else(|| said.port?.parse().ok());
+        connection.ssh_timeout =
+            connection.ssh_timeout.or_else(|| said.timeout?.parse().ok().filter(|seconds| *seconds > 0));
+        let mut settings = SSH_ARGUMENTS.iter().zip(&mut defaults.ssh_arguments);
+        if let Some((_, setting)) = settings.find(|(variable, _)| variable.strip_prefix("ansible_") == Some(&self.name))
+        {
+            *setting = Some(SshArgumentText { origin: self.written.clone(), text: rest });
         }
         Ok(said.unchecked.iter().map(|option| format!("{option} in {}", self.written)).collect())
     }

@@ -10,7 +10,7 @@ mod run;
 
 use crate::inventory::{Inventory, Problem, looks};
 use crate::playbook::Playbook;
-use crate::transport::Target;
+use crate::transport::{LoginOptions, Target};
 
 use self::check::{prepare, routes};
 use self::live::context::Engine;
@@ -48,6 +48,12 @@ impl Run {
     /// Returns where the run will connect to, by play and host. Targets that depend on a fact or a task are not known yet, and are left out.
     #[must_use]
     pub fn routes(&self) -> Vec<Target> {
+        self.logins().into_iter().map(|(target, _)| target).collect()
+    }
+
+    /// Returns the targets of [`Run::routes`], each with its options.
+    #[must_use]
+    pub fn logins(&self) -> Vec<(Target, LoginOptions)> {
         routes::targets(self)
     }
 

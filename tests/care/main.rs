@@ -16,6 +16,7 @@ mod installations;
 mod interrupted;
 mod jobs;
 mod joining;
+mod like_ssh;
 mod logins;
 mod members;
 mod mending;

@@ -301,7 +301,9 @@ impl Connector for Cluster {
 /// Returns the words of a command from the text that the host's loader is given.
 pub(super) fn words(text: &str) -> Vec<String> {
     let (_, rest) = text.split_once("\nset -- ").unwrap();
-    shlex::split(rest.split_once("\nif command -v timeout").unwrap().0).unwrap()
+    let end =
+        ["\ncase $1 in */*) quorate_file", "\nif command -v timeout"].into_iter().find_map(|next| rest.find(next));
+    shlex::split(&rest[..end.unwrap()]).unwrap()
 }
 
 impl Session for Host {

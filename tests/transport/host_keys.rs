@@ -110,11 +110,30 @@ async fn asks_for_the_type_of_key_that_is_known() {
 }
 
 #[tokio::test]
-async fn an_entry_without_the_port_does_not_count_for_another_port() {
+async fn an_entry_without_the_port_counts_unless_the_port_has_one() {
     let home = Home::new();
     let host = home.host().await;
-    let detail = refusal(&home, &host, &format!("127.0.0.1 {}\n", host.key.to_openssh().unwrap())).await;
-    assert!(detail.contains("unknown host key"), "{detail}");
+    let (own, other) = (host.key.to_openssh().unwrap(), key().public_key().clone());
+    accepts(&home, &host, &format!("127.0.0.1 {own}\n")).await;
+    let detail = refusal(&home, &host, &format!("127.0.0.1 {own}\n{}\n", line(host.port, &other))).await;
+    assert!(detail.contains("CHANGED"), "{detail}");
+    let detail = refusal(&home, &host, &format!("127.0.0.1 {}\n", other.to_openssh().unwrap())).await;
+    assert!(detail.contains("unknown host key") && detail.contains("without its port"), "{detail}");
+    let detail = refusal(&home, &host, &format!("127.0.0.1 {own}\n@revoked 127.0.0.1 {own}\n")).await;
+    assert!(detail.contains("REVOKED"), "{detail}");
+}
+
+#[tokio::test]
+async fn check_host_ip_refuses_an_address_that_has_another_key() {
+    let home = Home::new();
+    let host = home.host().await;
+    let alias = format!("member {}\n", host.key.to_openssh().unwrap());
+    let both = format!("{alias}{}\n", line(host.port, key().public_key()));
+    home.write("config", "IdentityAgent none\nHostKeyAlias member\n");
+    accepts(&home, &host, &both).await;
+    home.write("config", "IdentityAgent none\nHostKeyAlias member\nCheckHostIP yes\n");
+    accepts(&home, &host, &alias).await;
+    assert!(refusal(&home, &host, &both).await.contains("CheckHostIP"));
 }
 
 #[tokio::test]
@@ -181,6 +200,8 @@ async fn refuses_a_certificate_for_another_host_of_a_user_or_out_of_date() {
         let (host, line) = certified(&home, kind, principal, age).await;
         let detail = refusal(&home, &host, &line).await;
         assert!(detail.contains(why), "{detail}");
+        // The key in the certificate may be known by itself.
+        accepts(&home, &host, &format!("{line}{}\n", super::fixture::line(host.port, &host.key))).await;
     }
 }
 
@@ -194,7 +215,7 @@ async fn refuses_a_certificate_of_a_revoked_authority() {
 }
 
 #[tokio::test]
-async fn a_host_key_alias_is_looked_up_without_port_for_one_host() {
+async fn a_host_key_alias_is_looked_up_without_port_for_each_host_that_has_it() {
     let home = Home::new();
     let (one, two) = (home.host().await, home.host().await);
     home.write("config", "IdentityAgent none\nHostKeyAlias cluster\n");
@@ -202,7 +223,10 @@ async fn a_host_key_alias_is_looked_up_without_port_for_one_host() {
     let connector = home.connector();
     assert!(connector.connect(&home.target(&one)).await.is_ok());
     let error = refused(connector.connect(&home.target(&two)).await);
-    assert!(matches!(&error, ConnectError::Config { detail, .. } if detail.contains("one identity")), "{error}");
+    assert!(matches!(&error, ConnectError::HostKey { detail, .. } if detail.contains("CHANGED")), "{error}");
+    let [first, second] = [&one, &two].map(|host| host.key.to_openssh().unwrap());
+    home.write("known_hosts", &format!("cluster {first}\ncluster {second}\n"));
+    assert!(connector.connect(&home.target(&two)).await.is_ok());
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Jump hosts: nested, shared, checked, and blind to what they carry.
 
+use quorate::transport::ssh::{Ask, SshConnector, SshOptions};
 use quorate::transport::{ConnectError, Connector, ExecError, Target};
 use russh::keys::ssh_key::LineEnding;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -13,6 +14,21 @@ fn behind(home: &Home, host: &Host, jumps: &[&Host]) -> Target {
     let jump = jumps.iter().map(|j| format!("jumper@127.0.0.1:{}", j.port)).collect();
     home.write("config", &format!("IdentityAgent none\nIdentityFile {}\n", home.path("id").display()));
     Target { jump, ..home.target(host) }
+}
+
+#[tokio::test]
+async fn the_operator_is_asked_for_the_password_of_a_jump_host_which_never_gets_the_hosts() {
+    let home = Home::new();
+    let bastion =
+        Host::start(Setup::new(Access { password: Some("of the bastion".into()), ..Access::default() })).await;
+    let host = home.host().await;
+    home.trust(&[&bastion, &host]);
+    let target = Target { password: Some("of the bastion".into()), ..behind(&home, &host, &[&bastion]) };
+    let error = refused(home.connect(&target).await).to_string();
+    assert!(error.contains("a jump host does not get the hosts' password"), "{error}");
+    let ask: Ask =
+        std::sync::Arc::new(|question| question.starts_with("Password for").then(|| "of the bastion".into()));
+    assert!(SshConnector::new(SshOptions { ask: Some(ask), ..home.options() }).connect(&target).await.is_ok());
 }
 
 #[tokio::test]

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use quorate::transport::ssh::{SshConnector, SshOptions};
-use quorate::transport::{ConnectError, Connector, Target};
+use quorate::transport::{ConnectError, Connector, LoginOptions, Target};
 use russh::keys::ssh_key::LineEnding;
 use russh::keys::ssh_key::certificate::{Builder, CertType};
 use secrecy::SecretString;
@@ -38,12 +38,13 @@ fn login_refused(error: ConnectError) -> String {
 }
 
 #[tokio::test]
-async fn a_host_that_accepts_any_login_is_refused() {
+async fn a_host_that_asks_for_no_key_is_used_if_its_own_is_known() {
     let home = Home::new();
-    let host = host(&home, Access { open: true, ..home.access() }).await;
-    let detail = login_refused(refused(home.connect(&home.target(&host)).await));
-    assert!(detail.contains("without authentication"), "{detail}");
-    assert!(host.commands().is_empty());
+    let host = host(&home, Access { open: true, ..Access::default() }).await;
+    let target = Target { identity: None, ..home.target(&host) };
+    home.connect(&target).await.unwrap().exec(command("both")).await.unwrap();
+    home.trust(&[]);
+    assert!(matches!(refused(home.connect(&target).await), ConnectError::HostKey { .. }));
 }
 
 #[tokio::test]
@@ -56,6 +57,46 @@ async fn a_rejected_key_is_reported_and_not_offered_again() {
     assert_eq!((host.rejected(), host.connections()), (1, 1));
     assert_eq!(login_refused(refused(connector.connect(&home.target(&host)).await)), detail);
     assert_eq!((host.rejected(), host.connections()), (1, 1));
+}
+
+#[tokio::test]
+async fn a_refusal_counts_neither_for_another_key_nor_for_a_playbook_that_waits() {
+    let home = Home::new();
+    let host = host(&home, home.access()).await;
+    let (connector, late) = (home.connector(), Target { identity: Some(home.path("late")), ..home.target(&host) });
+    home.write("late", key().to_openssh(LineEnding::LF).unwrap().as_str());
+    login_refused(refused(connector.connect(&late).await));
+    assert!(connector.connect(&home.target(&host)).await.is_ok());
+    fs::copy(home.path("id"), home.path("late")).unwrap();
+    login_refused(refused(connector.connect(&late).await));
+    let mut waiting = LoginOptions::default();
+    waiting.tries_again = true;
+    assert!(connector.connect_with(&late, &waiting).await.is_ok());
+}
+
+#[tokio::test]
+async fn the_password_is_sent_only_where_ssh_config_allows_it() {
+    let home = Home::new();
+    let host = host(&home, Access { password: Some("right".into()), ..Access::default() }).await;
+    for line in ["PreferredAuthentications publickey", "PasswordAuthentication no", "NumberOfPasswordPrompts 0"] {
+        home.write("config", &format!("IdentityAgent none\n{line}\n"));
+        let detail = login_refused(refused(home.connect(&with_password(&home, &host, "right")).await));
+        assert!(detail.contains("the password was not sent"), "{detail}");
+    }
+    assert_eq!(host.rejected(), 0);
+}
+
+#[tokio::test]
+async fn another_question_gets_the_operators_answer_and_never_the_password() {
+    let home = Home::new();
+    let questions = vec![("Verification code for id: ", false)];
+    let host = host(&home, Access { password: Some("123456".into()), questions, ..Access::default() }).await;
+    let detail = login_refused(refused(home.connect(&with_password(&home, &host, "123456")).await));
+    assert!(detail.contains("asks `Verification code for id:`") && host.rejected() == 0, "{detail}");
+    assert!(asking(&home, "123456").0.connect(&with_password(&home, &host, "secret")).await.is_ok());
+    let mut named = LoginOptions::default();
+    named.password_prompt = Some("code for".to_owned());
+    assert!(home.connector().connect_with(&with_password(&home, &host, "123456"), &named).await.is_ok());
 }
 
 #[tokio::test]
@@ -277,6 +318,20 @@ async fn a_public_key_selects_a_key_of_the_agent() {
         assert!(home.connect(&target).await.is_ok(), "{name}");
     }
     assert_eq!(host.rejected(), 0);
+}
+
+#[tokio::test]
+async fn the_agents_key_is_offered_though_many_files_are_named() {
+    let home = Home::new();
+    let Some(agent) = Agent::start(&home, 0) else { return };
+    let mut config = format!("IdentityAgent {}\n", agent.socket.display());
+    for name in ["a", "b", "c", "d", "e", "f"] {
+        home.write(name, key().to_openssh(LineEnding::LF).unwrap().as_str());
+        config.push_str(&format!("IdentityFile ~/.ssh/{name}\n"));
+    }
+    home.write("config", &config);
+    let host = host(&home, home.access()).await;
+    assert!(home.connect(&Target { identity: None, ..home.target(&host) }).await.is_ok());
 }
 
 #[tokio::test]

@@ -43,14 +43,15 @@ fn settings_apply_where_the_command_line_sets_nothing() {
     assert_eq!((found.user.as_deref(), found.ssh_timeout), (Some("ops"), Some(7)));
     assert_eq!(found.private_key.as_deref(), Some(Path::new("/srv/plays/keys/one")));
     assert_eq!((found.r#become, found.become_user.as_deref()), (true, Some("etcd")));
-    assert_eq!(found.jump, ["bastion"]);
-    assert_eq!(found.defaults, Defaults { any_errors_fatal: true, ..Defaults::default() });
+    let text = "-C -o ControlPersist=60s -o ProxyCommand=\"ssh -W %h:%p -q bastion\"".to_owned();
+    let ssh_arguments = [Some(SshArgumentText { origin: "ssh_args".to_owned(), text }), None, None];
+    assert_eq!(found.defaults, Defaults { any_errors_fatal: true, ssh_arguments, ..Defaults::default() });
     assert_eq!(found.forks, Some(20));
     assert_eq!(unused, ["host_key_checking", "stdout_callback"]);
     let (found, _) =
         applied("[ssh_connection]\nssh_args = -p 2222 -l ops -i /k -J none\n", &[]).expect("options of ssh");
     assert_eq!((found.user.as_deref(), found.defaults.remote_port), (Some("ops"), Some(2222)));
-    assert_eq!((found.private_key.as_deref(), found.jump), (Some(Path::new("/k")), vec!["none".to_owned()]));
+    assert_eq!(found.defaults.ssh_arguments[0].as_ref().expect("options").text, "-p 2222 -l ops -i /k -J none");
     let of_sudo =
         "[privilege_escalation]\nbecome_user = a\nbecome_flags = -H -S\n[sudo_become_plugin]\nuser = b\npassword = x\n";
     let (found, unused) = applied(of_sudo, &[]).expect("settings of sudo");
@@ -76,7 +77,7 @@ fn refuses_settings_that_quorate_would_handle_differently() {
         ("[defaults]\nremote_port = x\n", "a number"),
         ("[defaults]\ngathering = never\n", "implicit, explicit or smart"),
         ("[ssh_connection]\nssh_args = -N\n", "`-N`"),
-        ("[ssh_connection]\nssh_extra_args = -o HostKeyAlias=x\n", "HostKeyAlias"),
+        ("[ssh_connection]\nssh_extra_args = -o HostKeyAlas=x\n", "HostKeyAlas"),
     ] {
         let error = applied(text, &[]).expect_err(text);
         assert!(error.contains(named), "{text}: {error}");

@@ -7,16 +7,16 @@ use crate::engine::run::reach::{is_of_connection, rendered_variables, resolve};
 use crate::engine::run::scope::HostScope;
 use crate::inventory::{Place, Problem, Source, connection};
 use crate::playbook::{Scope as _, Variable};
-use crate::transport::Target;
+use crate::transport::{LoginOptions, Target};
 
 use super::before_play::BeforePlay;
 
 /// Returns where the run will connect to, by play and host.
-pub(crate) fn targets(run: &Run) -> Vec<Target> {
+pub(crate) fn targets(run: &Run) -> Vec<(Target, LoginOptions)> {
     let mut targets = Vec::new();
     for (play, planned) in run.each_play() {
         for scope in BeforePlay::of(run, play, planned).scopes() {
-            targets.extend(resolve(&scope, &[&play.directives]).map(|resolved| resolved.target));
+            targets.extend(resolve(&scope, &[&play.directives]).map(|resolved| (resolved.target, resolved.login)));
         }
     }
     targets

@@ -129,8 +129,12 @@ impl<'f> PlayFleet<'f> {
             target.local = resolved.is_local_in_inventory;
         }
         let place = target.place();
-        let connections = &self.engine.connections;
-        let session = if patient { connections.session(target).await } else { connections.session_once(target).await };
+        let (connections, login) = (&self.engine.connections, &resolved.login);
+        let session = if patient {
+            connections.session(target, login).await
+        } else {
+            connections.session_once(target, login).await
+        };
         let session = session.map_err(|error| Failure::from(&error))?;
         let r#become = match self.engine.members.is_root(host).filter(|_| self.as_root) {
             Some(true) if session.login().is_none() => None,
@@ -177,6 +181,10 @@ impl Fleet for PlayFleet<'_> {
             // YAML reads a password of digits as a number.
             Some(other) => Some(SecretString::from(other.to_string())),
         }
+    }
+
+    fn allow_login(&self, host: &str) {
+        self.engine.connections.allow_retry(host);
     }
 
     fn kept(&self) -> &Kept {

@@ -9,7 +9,9 @@ use parking_lot::Mutex;
 use secrecy::SecretString;
 
 use crate::remote::Sums;
-use crate::transport::{BoxFuture, ByteStream, ConnectError, Connector, Exec, ExecError, Output, Session, Target};
+use crate::transport::{
+    BoxFuture, ByteStream, ConnectError, Connector, Exec, ExecError, LoginOptions, Output, Session, Target,
+};
 
 use super::lasting::Lasting;
 use super::patience::Patience;
@@ -19,7 +21,7 @@ pub(crate) struct Connections {
     connector: Arc<dyn Connector>,
     login_password: Option<SecretString>,
     pub(crate) become_password: Option<SecretString>,
-    /// The sessions by host name and place: a task may have its own connection, user or port.
+    /// The sessions by host name and place: a task may have its own connection, user, port or options.
     hosts: Mutex<BTreeMap<(String, String), Lasting>>,
     sums: Mutex<HashMap<(String, String), Arc<Sums>>>,
     /// The places that did not answer any of several attempts, and have not answered since.
@@ -50,12 +52,12 @@ impl Connections {
     ///
     /// # Errors
     /// The host is unreachable or refuses the login. A refused login is not retried.
-    pub(crate) async fn session(&self, target: Target) -> Result<Arc<dyn Session>, ConnectError> {
-        let (lasting, target) = self.lasting(target);
+    pub(crate) async fn session(&self, target: Target, login: &LoginOptions) -> Result<Arc<dyn Session>, ConnectError> {
+        let (lasting, target) = self.lasting(target, login);
         let key = (target.name.clone(), target.place());
         let began = Instant::now();
         let mut attempt = 1;
-        while let Err(error) = lasting.reach(target.clone()).await {
+        while let Err(error) = lasting.reach(target.clone(), login).await {
             if !self.patience.wait_to_connect(attempt, began, &error).await {
                 self.silent.lock().insert(key);
                 return Err(error);
@@ -63,6 +65,8 @@ impl Connections {
             attempt += 1;
         }
         self.silent.lock().remove(&key);
+        // A task under this login may make the account or the key that another one lacked.
+        self.of_host(&key.0).iter().filter(|other| !other.is(&lasting)).for_each(Lasting::allow_retry);
         Ok(Arc::new(lasting))
     }
 
@@ -70,12 +74,16 @@ impl Connections {
     ///
     /// # Errors
     /// The host is unreachable or refuses the login.
-    pub(crate) async fn session_unless_silent(&self, target: Target) -> Result<Arc<dyn Session>, ConnectError> {
+    pub(crate) async fn session_unless_silent(
+        &self,
+        target: Target,
+        login: &LoginOptions,
+    ) -> Result<Arc<dyn Session>, ConnectError> {
         let key = (target.name.clone(), target.place());
         if !self.silent.lock().contains(&key) {
-            return self.session(target).await;
+            return self.session(target, login).await;
         }
-        let session = self.session_once(target).await?;
+        let session = self.session_once(target, login).await?;
         self.silent.lock().remove(&key);
         Ok(session)
     }
@@ -84,18 +92,22 @@ impl Connections {
     ///
     /// # Errors
     /// The host is unreachable or refuses the login.
-    pub(crate) async fn session_once(&self, target: Target) -> Result<Arc<dyn Session>, ConnectError> {
-        let (lasting, target) = self.lasting(target);
-        lasting.reach(target).await?;
+    pub(crate) async fn session_once(
+        &self,
+        target: Target,
+        login: &LoginOptions,
+    ) -> Result<Arc<dyn Session>, ConnectError> {
+        let (lasting, target) = self.lasting(target, login);
+        lasting.reach(target, login).await?;
         Ok(Arc::new(lasting))
     }
 
-    fn lasting(&self, mut target: Target) -> (Lasting, Target) {
+    fn lasting(&self, mut target: Target, login: &LoginOptions) -> (Lasting, Target) {
         target.password = target.password.or_else(|| self.login_password.clone());
         let mut hosts = self.hosts.lock();
-        let entry = hosts.entry((target.name.clone(), target.place()));
-        let lasting = entry
-            .or_insert_with(|| Lasting::new(Arc::clone(&self.connector), Arc::clone(&self.patience), target.clone()));
+        let entry = hosts.entry((target.name.clone(), format!("{} {:x}", target.place(), login.fingerprint())));
+        let new = || Lasting::new(Arc::clone(&self.connector), Arc::clone(&self.patience), target.clone());
+        let lasting = entry.or_insert_with(new);
         (lasting.clone(), target)
     }
 
@@ -113,15 +125,18 @@ impl Connections {
 
     /// Closes the host's connections, so that the next task opens a new one.
     pub(crate) async fn forget(&self, host: &str) {
-        let from = (host.to_owned(), String::new());
-        let all: Vec<Lasting> = self
-            .hosts
-            .lock()
-            .range(from..)
-            .take_while(|((name, _), _)| name == host)
-            .map(|(_, lasting)| lasting.clone())
-            .collect();
-        let_go(&all).await;
+        let_go(&self.of_host(host)).await;
+    }
+
+    /// Lets the next attempt reach the host although it has refused a login or shown an unknown key: it may have been set up since.
+    pub(crate) fn allow_retry(&self, host: &str) {
+        self.of_host(host).iter().for_each(Lasting::allow_retry);
+    }
+
+    fn of_host(&self, host: &str) -> Vec<Lasting> {
+        let hosts = self.hosts.lock();
+        let own = hosts.range((host.to_owned(), String::new())..).take_while(|((name, _), _)| name == host);
+        own.map(|(_, lasting)| lasting.clone()).collect()
     }
 
     /// Whether a host was lost because it came back with another key. The failed operation itself only reported a lost connection.

@@ -1,12 +1,14 @@
 //! A session that outlives its connection, and reconnects when the host is reachable again.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Instant;
+
+use secrecy::ExposeSecret as _;
 
 use crate::events::Kind;
 use crate::transport::{
-    BoxFuture, ByteStream, ConnectError, Connector, Exec, ExecError, Output, Residents, Session, Target,
+    BoxFuture, ByteStream, ConnectError, Connector, Exec, ExecError, LoginOptions, Output, Residents, Session, Target,
 };
 
 use super::patience::Patience;
@@ -25,11 +27,14 @@ struct Inner {
     patience: Arc<Patience>,
     /// The number of attempts to connect, so that callers that waited for the same attempt share its failure.
     attempts: AtomicU64,
+    /// Whether the next attempt is made even after a refusal.
+    may_retry: AtomicBool,
     state: tokio::sync::Mutex<State>,
 }
 
 struct State {
     target: Target,
+    login: LoginOptions,
     session: Option<Arc<dyn Session>>,
     failure: Option<ConnectError>,
     /// The jump hosts of the last connection, if there are several routes.
@@ -40,18 +45,38 @@ impl Lasting {
     /// Creates the session to `target`, without connecting.
     pub(crate) fn new(connector: Arc<dyn Connector>, patience: Arc<Patience>, target: Target) -> Self {
         let host = Arc::from(target.name.as_str());
-        let state = tokio::sync::Mutex::new(State { target, session: None, failure: None, through: None });
-        Self { host, inner: Arc::new(Inner { connector, patience, attempts: AtomicU64::new(0), state }) }
+        let state = tokio::sync::Mutex::new(State {
+            target,
+            login: LoginOptions::default(),
+            session: None,
+            failure: None,
+            through: None,
+        });
+        let (attempts, may_retry) = (AtomicU64::new(0), AtomicBool::new(false));
+        Self { host, inner: Arc::new(Inner { connector, patience, attempts, may_retry, state }) }
+    }
+
+    /// Whether both are the same session.
+    pub(super) fn is(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.inner, &other.inner)
+    }
+
+    /// Lets the next attempt reach the host even after a refusal.
+    pub(super) fn allow_retry(&self) {
+        self.inner.may_retry.store(true, Ordering::SeqCst);
     }
 
     /// Connects to `target`, unless there is already a connection.
     ///
     /// # Errors
-    /// The host is unreachable or refuses the connection. A refusal is not retried.
-    pub(crate) async fn reach(&self, target: Target) -> Result<(), ConnectError> {
+    /// The host is unreachable or refuses the connection. A refusal is not retried with the same key and password.
+    pub(crate) async fn reach(&self, target: Target, login: &LoginOptions) -> Result<(), ConnectError> {
         let mut state = self.inner.state.lock().await;
         if state.session.is_none() {
-            state.target = target;
+            if !has_same_credentials(&state.target, &target) || state.login.password_prompt != login.password_prompt {
+                state.failure = None;
+            }
+            (state.target, state.login) = (target, login.clone());
         }
         drop(state);
         self.connected().await.map(drop)
@@ -104,15 +129,17 @@ impl Inner {
     async fn connect(&self) -> Result<Arc<dyn Session>, ConnectError> {
         let attempts = self.attempts.load(Ordering::SeqCst);
         let mut state = self.state.lock().await;
+        let tries_again = self.may_retry.swap(false, Ordering::SeqCst);
         if let Some(session) = state.session.as_ref().filter(|session| session.alive()) {
             return Ok(Arc::clone(session));
         }
         let shared = self.attempts.load(Ordering::SeqCst) != attempts;
-        if let Some(failure) = state.failure.as_ref().filter(|failure| shared || refuses(failure)) {
+        if let Some(failure) = state.failure.as_ref().filter(|failure| shared || (refuses(failure) && !tries_again)) {
             return Err(failure.clone());
         }
         state.session = None;
-        let connected = self.connector.connect(&state.target).await;
+        state.login.tries_again = tries_again;
+        let connected = self.connector.connect_with(&state.target, &state.login).await;
         self.attempts.fetch_add(1, Ordering::SeqCst);
         state.failure = connected.as_ref().err().cloned();
         state.session = connected.as_ref().ok().cloned();
@@ -127,6 +154,11 @@ impl Inner {
         }
         connected
     }
+}
+
+fn has_same_credentials(one: &Target, other: &Target) -> bool {
+    let [own, others] = [one, other].map(|target| target.password.as_ref().map(|password| password.expose_secret()));
+    one.identity == other.identity && own == others
 }
 
 /// Whether a failure is a refusal: of the login, the host key or the configuration. A retry would fail again, or lock the account.
@@ -185,6 +217,10 @@ impl Session for Lasting {
     fn residents(&self) -> Option<Arc<Residents>> {
         // If the state is locked, a connection is just being made, and nothing runs on it yet.
         self.inner.state.try_lock().ok()?.session.as_ref()?.residents()
+    }
+
+    fn warn(&self, text: &str) {
+        self.inner.patience.warn_once(format!("{}: {text}", self.host));
     }
 
     fn close(&self) -> BoxFuture<'_, ()> {

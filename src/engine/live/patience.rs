@@ -31,6 +31,14 @@ impl Patience {
         passing && self.wait_for_attempt(attempt, began, &error.to_string()).await
     }
 
+    /// Gives a warning, unless it was given before.
+    pub(super) fn warn_once(&self, text: String) {
+        if self.said.lock().insert(text.clone()) {
+            // A broken journal is reported before the next act.
+            let _ = self.emitter.emit(Kind::Warning { text });
+        }
+    }
+
     /// Waits before the next attempt after the failure that `why` describes, and returns whether there is one.
     pub(crate) async fn wait_for_attempt(&self, attempt: u32, began: Instant, why: &str) -> bool {
         let pause = Duration::from_secs(1 << attempt.saturating_sub(1).min(3));
@@ -39,10 +47,8 @@ impl Patience {
         }
         let seconds = pause.as_secs();
         let text = format!("{why}; trying again in {seconds} s ({attempt} of {} tries)", self.attempts);
-        // Hosts behind one bastion all fail with the same message. A broken journal is reported before the next act.
-        if self.said.lock().insert(text.clone()) {
-            let _ = self.emitter.emit(Kind::Warning { text });
-        }
+        // Hosts behind one bastion all fail with the same message.
+        self.warn_once(text);
         tokio::select! {
             () = tokio::time::sleep(pause) => true,
             () = self.interrupt.stopping() => false,

@@ -7,6 +7,7 @@ use crate::events::{Changed, Due};
 use crate::inventory::{Entry, Vault};
 use crate::modules::guard::{GUARDS, Guards};
 use crate::playbook::Search;
+use crate::transport::SshArgumentText;
 
 use super::tags::Tags;
 
@@ -77,6 +78,8 @@ pub struct Options {
     pub identity: Option<PathBuf>,
     /// `--jump`, for hosts without their own: the jump hosts, each as `ssh -J` takes it. If empty, ssh_config decides.
     pub jump: Vec<String>,
+    /// The settings `ssh_args`, `ssh_common_args` and `ssh_extra_args`, for hosts without the variable of that name.
+    pub ssh_arguments: [Option<SshArgumentText>; 3],
     /// `--ssh-timeout`, for hosts without their own.
     pub connect_timeout: Option<Duration>,
     /// `--become`.
@@ -130,6 +133,7 @@ impl Options {
             user: None,
             identity: None,
             jump: Vec::new(),
+            ssh_arguments: Default::default(),
             connect_timeout: None,
             r#become: false,
             guards: GUARDS,

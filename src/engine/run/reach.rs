@@ -9,18 +9,20 @@ use serde_json::Value;
 
 use crate::events::Fault;
 use crate::inventory::Problem;
-use crate::inventory::connection::{self, ConnectionVars, Jump};
+use crate::inventory::connection::{self, ConnectionVars, Jump, SSH_ARGUMENTS, ssh_arguments};
 use crate::modules::Failure;
 use crate::modules::arguments::int;
 use crate::playbook::{Directives, Scope as _, Variable};
-use crate::transport::Target;
+use crate::transport::{LoginOptions, SshArgumentText, Target};
 
+use super::options::Options;
 use super::scope::{HostScope, is_magic};
 
 /// How a host is reached.
 pub(crate) struct Resolved {
     pub(crate) vars: ConnectionVars,
     pub(crate) target: Target,
+    pub(crate) login: LoginOptions,
     /// Whether the host is this machine whatever plays and tasks say.
     pub(crate) is_local_in_inventory: bool,
 }
@@ -37,24 +39,50 @@ pub(crate) fn resolve(scope: &HostScope<'_>, chain: &[&Directives]) -> Result<Re
     let user = user.as_ref().and_then(Value::as_str).or(options.user.as_deref());
     let port = scope.keyword(chain, |d| d.port.as_ref())?;
     let port = port.as_ref().and_then(int).and_then(|port| u16::try_from(port).ok());
+    let mut login = LoginOptions::default();
+    login.password_prompt.clone_from(&vars.password_prompt);
+    login.ssh_arguments = arguments(&vars, options);
+    let own_key = vars.identity.as_ref().filter(|_| !vars.is_identity_an_argument);
     let target = Target {
         name: scope.host.to_owned(),
         local: is_local_in_inventory || is_local_in_task,
         address: vars.address.clone(),
         port: vars.port.or(port),
         user: vars.user.as_deref().or(user).map(str::to_owned),
-        identity: vars.identity.clone().or_else(|| options.identity.clone()),
+        identity: own_key.or(options.identity.as_ref()).or(vars.identity.as_ref()).cloned(),
         password: vars.password.clone(),
-        jump: match vars.jumps.as_deref() {
-            None => options.jump.clone(),
-            // With an empty list, ssh_config would decide.
-            Some([]) => vec![Target::DIRECT.to_owned()],
-            Some(jumps) => route(jumps),
-        },
+        jump: jumps(&login.ssh_arguments),
         fallbacks: vars.fallbacks.iter().map(|jumps| route(jumps)).collect(),
         connect_timeout: vars.timeout.or(options.connect_timeout),
     };
-    Ok(Resolved { vars, target, is_local_in_inventory })
+    Ok(Resolved { vars, target, login, is_local_in_inventory })
+}
+
+/// Returns the options of ssh(1) for a host. `--jump` comes before those of ansible.cfg, unless the host's variables name a route.
+fn arguments(vars: &ConnectionVars, options: &Options) -> Vec<SshArgumentText> {
+    let names_route = |text: &String| ssh_arguments(text).is_ok_and(|said| said.has_route);
+    let mut all = Vec::new();
+    if !options.jump.is_empty() && !vars.ssh_arguments.iter().flatten().any(names_route) {
+        let text = shlex::try_join(["-J", &options.jump.join(",")]).unwrap_or_default();
+        all.push(SshArgumentText { origin: "--jump".to_owned(), text });
+    }
+    for ((name, variable), setting) in SSH_ARGUMENTS.iter().zip(&vars.ssh_arguments).zip(&options.ssh_arguments) {
+        let variable = variable.clone().map(|text| SshArgumentText { origin: (*name).to_owned(), text });
+        all.extend(variable.or_else(|| setting.clone()));
+    }
+    all
+}
+
+/// Returns the jump hosts of the first route in the options. They are part of the target's place.
+fn jumps(arguments: &[SshArgumentText]) -> Vec<String> {
+    let first =
+        arguments.iter().find_map(|arguments| ssh_arguments(&arguments.text).ok().filter(|said| said.has_route));
+    match first.and_then(|said| said.jumps).as_deref() {
+        None => Vec::new(),
+        // With an empty list, ssh_config would decide.
+        Some([]) => vec![Target::DIRECT.to_owned()],
+        Some(jumps) => route(jumps),
+    }
 }
 
 fn route(jumps: &[Jump]) -> Vec<String> {
@@ -129,8 +157,8 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::engine::Run;
     use crate::engine::run::store::Store;
-    use crate::engine::{Options, Run};
     use crate::inventory::{Inventory, Source};
     use crate::modules;
     use crate::playbook::from_source;
@@ -158,6 +186,24 @@ mod tests {
         assert_eq!(as_ops.target.user.as_deref(), Some("ops"));
         store.set("h1", "ansible_port", json!(23));
         assert_eq!(known.get(&scope, &[&plain]).unwrap().target.port, Some(23));
+    }
+
+    #[test]
+    fn a_variable_replaces_its_setting_and_the_first_route_counts() {
+        let mut run = run();
+        let setting = |text: &str| Some(SshArgumentText { origin: "setting".to_owned(), text: text.to_owned() });
+        run.options.ssh_arguments = [setting("-J first"), setting("-A"), None];
+        let resolved = |run: &Run, name: &str, text: &str| {
+            let store = Store::default();
+            store.set("h1", name, json!(text));
+            let Resolved { target, login, .. } = resolve(&HostScope::new(run, &store, "h1"), &[]).unwrap();
+            (target.jump.join(","), login.ssh_arguments.into_iter().map(|one| one.text).collect::<Vec<_>>().join(" "))
+        };
+        assert_eq!(resolved(&run, "ansible_ssh_common_args", "-J own"), ("first".into(), "-J first -J own".into()));
+        assert_eq!(resolved(&run, "ansible_ssh_args", "-C"), (String::new(), "-C -A".into()));
+        run.options.jump = vec!["flag".to_owned()];
+        assert_eq!(resolved(&run, "ansible_ssh_extra_args", "-4"), ("flag".into(), "-J flag -J first -A -4".into()));
+        assert_eq!(resolved(&run, "ansible_ssh_args", "-J own").0, "own");
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 pub(super) mod job;
 mod resident;
+mod sudo;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,7 +11,7 @@ use std::time::Duration;
 use secrecy::{ExposeSecret, SecretString};
 
 use super::{Fence, RemotePath, Sums};
-use crate::transport::{ExecError, Session};
+use crate::transport::{ExecError, LateOutput, Session};
 
 /// The user to act as: `become`.
 #[derive(Clone, Debug)]
@@ -43,6 +44,8 @@ pub struct RemoteHost {
     pub(super) stays: bool,
     /// Set as soon as anything is sent to the host, for callers that must know whether something may have been done.
     pub(super) told: Option<Arc<AtomicBool>>,
+    /// Where the output of a child goes after its command has ended; otherwise the channel is closed.
+    pub(super) late: Option<LateOutput>,
 }
 
 /// Why a question to a host, or a change to it, failed.
@@ -125,7 +128,7 @@ impl RemoteError {
     }
 
     /// Adds what was being done to an error about its deadline.
-    pub(super) fn of(self, act: &str) -> Self {
+    fn of(self, act: &str) -> Self {
         match self {
             Self::Exec(ExecError::Deadline { host, deadline }) => Self::Late { host, act: act.to_owned(), deadline },
             other => other,
@@ -151,6 +154,7 @@ impl RemoteHost {
             repeats: false,
             stays: false,
             told: None,
+            late: None,
         }
     }
 
@@ -226,6 +230,14 @@ impl RemoteHost {
     #[must_use]
     pub fn noting(mut self, told: &Arc<AtomicBool>) -> Self {
         self.told = Some(Arc::clone(told));
+        self
+    }
+
+    /// Returns the host, which keeps what the child of an operator's command prints after that command has ended.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn keeping_late_output(mut self, late: Option<LateOutput>) -> Self {
+        self.late = late;
         self
     }
 

@@ -2,8 +2,9 @@
 //! everything else.
 //!
 //! A command travels in two pieces. The command line for the login shell is always the same short loader (under sudo or not) and contains only a
-//! nonce. The real text arrives on standard input between two marked lines, followed by the command's input. So neither `ps`, nor sudo's log, nor the
-//! login shell's history sees arguments or environment before the program itself runs. A text that did not arrive whole is not run at all. Any login
+//! nonce. The real text arrives on standard input between two marked lines, followed by the command's input. So neither `ps`, nor sudo's log of commands, nor the
+//! login shell's history sees arguments or environment before the program itself runs; a sudo that logs its input does, and quorate warns of it.
+//! A text that did not arrive whole is not run at all. Any login
 //! shell will do, since the loader is one line in plain single quotes.
 //!
 //! Most questions go to one resident loader per host. Its text is a loop that reads one command after another, each between two marked lines of its
@@ -21,7 +22,6 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use rustix::rand::GetRandomFlags;
-use secrecy::SecretString;
 
 use super::{Become, Fence};
 use crate::transport::{Prompt, RESIDENT_AGE};
@@ -36,6 +36,19 @@ const LOADER: &str = concat!(
     r#"printf "%s\n" "$1-ready" "$1-begin" >&2; IFS= read -r l; [ "$l" = "$1-text" ] || exit 125; "#,
     r#"n=${IFS#??}; s=; while IFS= read -r l; do [ "$l" = "$1-end" ] && break; s="$s$l$n"; l=; done; "#,
     r#"[ "$l" = "$1-end" ] || exit 125; printf "%s\n" "$1-start" >&2; printf "%s\n" "$1-start"; unset l n; eval "$s"; exit"#
+);
+
+/// What a loader prints if sudo has replaced its input by a pipe, which sudo does only to log it (sudoers(5), `log_input`).
+pub(super) const INPUT_IS_LOGGED: &str = "quorate: sudo logs the input";
+
+/// Runs sudo with one more argument for the loader: what the input is before sudo.
+const WITH_INPUT: &str = r#"exec "$@" "$(readlink /proc/self/fd/0 2>/dev/null)""#;
+
+/// Sets `$quorate_file` to the file of the program `$1`, and succeeds if that can be run.
+const CAN_RUN: &str = concat!(
+    "case $1 in */*) quorate_file=$1 ;; *) quorate_rest=$PATH:; while [ -n \"$quorate_rest\" ]; do quorate_file=${quorate_rest%%:*}; ",
+    "quorate_file=${quorate_file:-.}/$1; quorate_rest=${quorate_rest#*:}; [ -f \"$quorate_file\" ] && [ -x \"$quorate_file\" ] && break; done ;; esac\n",
+    "[ -f \"$quorate_file\" ] && [ -x \"$quorate_file\" ]"
 );
 
 /// The loop of a resident loader. A shell's message about a command that a signal ended ("Killed") is not the command's own output, so the loop's
@@ -146,7 +159,17 @@ impl Program<'_> {
 
     /// The command for the login shell and the text that follows on standard input.
     pub(super) fn framed(&self, r#become: Option<&Become>, nonce: &str) -> Framed {
-        framed(r#become, self.search_path(), &self.text(nonce), nonce)
+        framed(r#become, self.search_path(), &self.text(nonce), nonce, Input::Unchecked)
+    }
+
+    /// The two pieces of an operator's command that runs alone. A shell prints its end as a resident loader does, since a child may keep the channel open.
+    pub(super) fn framed_for_operator(&self, r#become: Option<&Become>, nonce: &str) -> Framed {
+        let end = format!(r#"printf "%s-done %s+\n" {nonce} "$1""#);
+        let watch = format!(
+            r#"exec 3>&2 2>/dev/null; trap : HUP INT QUIT TERM; (exec "$@") 2>&3 3>&-; set -- $?; {end} >&3; {end}; exit "$1""#
+        );
+        let first = format!("{CAN_RUN} && set -- /bin/sh -c {} quorate \"$@\"\n", quote(&watch));
+        framed(r#become, self.search_path(), &self.limited(nonce, &quoted(&self.argv), &first), nonce, Input::Checked)
     }
 
     /// The text for a resident loader, which has the program's input in it. `kept` are the scripts that the loader has already; a new one is added.
@@ -180,12 +203,7 @@ impl Program<'_> {
             kept.push(script);
             first = format!("quorate_operator\n{script}quorate_operator-end\n");
         }
-        let folders = SEARCH_PATH.replace(':', " ");
-        let find = format!(
-            "case $1 in */*) l=$1 ;; *) for l in {folders}; do l=$l/$1; [ -f \"$l\" ] && [ -x \"$l\" ] && break; done ;; esac\n\
-             [ -f \"$l\" ] && [ -x \"$l\" ] && unset l && exec \"$@\"\n"
-        );
-        let text = self.limited(nonce, &quoted(&self.argv), &find);
+        let text = self.limited(nonce, &quoted(&self.argv), &format!("{CAN_RUN} && exec \"$@\"\n"));
         format!("{first}+{nonce}\n{text}+{nonce}-end\n").into_bytes()
     }
 
@@ -255,7 +273,7 @@ pub(super) fn resident(r#become: Option<&Become>, nonce: &str) -> Framed {
         "s={}\ncommand -v timeout >/dev/null 2>&1 && exec timeout -k {HOST_KILL_AFTER_S} {LOADER_LIMIT_S} /bin/sh -c \"quorate_limit=1; $s\" quorate\neval \"$s\"\n",
         quote(LOOP)
     );
-    framed(r#become, SEARCH_PATH, &text, nonce)
+    framed(r#become, SEARCH_PATH, &text, nonce, Input::Checked)
 }
 
 /// A Python that runs this program, for the login shell. It sees the locale of the login, as under Ansible.
@@ -266,32 +284,50 @@ pub(super) fn python(r#become: Option<&Become>, interpreter: &str, program: &str
         quote(interpreter),
         quote(program)
     );
-    framed(r#become, SEARCH_PATH, &text, nonce)
+    framed(r#become, SEARCH_PATH, &text, nonce, Input::Checked)
 }
 
-fn framed(r#become: Option<&Become>, search_path: &str, text: &str, nonce: &str) -> Framed {
-    let loader = format!("/bin/sh -c {} quorate {nonce}", quote(LOADER));
-    let (command, prompt) = match r#become {
-        None => (format!("exec {loader}"), None),
-        Some(b) => sudo(b, search_path, &loader, nonce),
+/// Whether a loader under sudo looks whether its input is logged. That costs three processes, so quorate's own single commands do without.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Input {
+    Checked,
+    Unchecked,
+}
+
+fn framed(r#become: Option<&Become>, search_path: &str, text: &str, nonce: &str, input: Input) -> Framed {
+    let loader = |script: &str| format!("/bin/sh -c {} quorate {nonce}", quote(script));
+    let command = match r#become {
+        None => format!("exec {}", loader(LOADER)),
+        Some(b) if input == Input::Unchecked => format!("exec {} {}", sudo(b, search_path, nonce), loader(LOADER)),
+        Some(b) => {
+            let check = format!(
+                r#"case $(readlink /proc/self/fd/0 2>/dev/null) in "$2"|"") ;; *) echo {INPUT_IS_LOGGED} >&2 ;; esac"#
+            );
+            let loader = loader(&format!("{check}; {LOADER}"));
+            format!("exec /bin/sh -c {} quorate {} {loader}", quote(WITH_INPUT), sudo(b, search_path, nonce))
+        }
     };
+    let prompt = r#become.map(|b| Prompt {
+        ask: b.password.as_ref().map(|_| question(nonce)).unwrap_or_default(),
+        reply: b.password.clone().unwrap_or_default(),
+        ready: format!("{nonce}-ready\n"),
+    });
     Framed { command, text: format!("{nonce}-text\n{text}{nonce}-end\n").into_bytes(), prompt }
 }
 
-/// `sudo -n` without a password. With one, `-k` makes sure that sudo asks for it, with a prompt that cannot be predicted.
-fn sudo(r#become: &Become, search_path: &str, loader: &str, nonce: &str) -> (String, Option<Prompt>) {
-    let path = quote(search_path);
-    let user = quote(&r#become.user);
-    let head = format!("exec /usr/bin/env LC_ALL=C PATH={path} sudo");
-    match &r#become.password {
-        None => (format!("{head} -n -H -u {user} -- {loader}"), None),
-        Some(password) => {
-            let ask = format!("[quorate {nonce}] password: ");
-            let command = format!("{head} -k -S -H -p {} -u {user} -- {loader}", quote(&ask));
-            let reply: SecretString = password.clone();
-            (command, Some(Prompt { ask, reply, ready: format!("{nonce}-ready\n") }))
-        }
-    }
+/// `sudo -n` without a password. With one, `-k` makes sure that sudo asks for it.
+fn sudo(r#become: &Become, search_path: &str, nonce: &str) -> String {
+    let options = if r#become.password.is_some() {
+        format!("-k -S -H -p {}", quote(&question(nonce)))
+    } else {
+        "-n -H".to_owned()
+    };
+    format!("/usr/bin/env LC_ALL=C PATH={} sudo {options} -u {} --", quote(search_path), quote(&r#become.user))
+}
+
+/// sudo's question for the password, which cannot be predicted.
+fn question(nonce: &str) -> String {
+    format!("[quorate {nonce}] password: ")
 }
 
 /// POSIX: a name consists of letters, digits and underscores, and does not start with a digit.

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 /// The part of a possibly endless stream that is kept.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Capture {
     head: Vec<u8>,
     /// The last bytes, which follow the head.
@@ -32,6 +32,11 @@ impl Capture {
         self.dropped = self.dropped.saturating_add(old as u64);
         self.tail.drain(..old);
         self.tail.extend(last);
+    }
+
+    /// Returns what [`Capture::into_parts`] does, and starts over.
+    pub(crate) fn take(&mut self) -> (Vec<u8>, u64) {
+        std::mem::replace(self, Self::new(self.cap)).into_parts()
     }
 
     /// Returns the kept bytes and the number of bytes dropped in the middle.

@@ -43,7 +43,12 @@ impl Dialogue {
     }
 
     /// Whether input may be fed only after [`Cue::Ready`].
-    pub(crate) const fn waits(&self) -> bool {
+    pub(crate) fn waits(&self) -> bool {
+        self.marks.as_ref().is_some_and(|marks| !marks.ask.is_empty())
+    }
+
+    /// Whether sudo has yet to start the command.
+    pub(crate) const fn is_open(&self) -> bool {
         self.marks.is_some()
     }
 

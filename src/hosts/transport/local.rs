@@ -2,6 +2,8 @@
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitStatus as ProcessStatus, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::net::{TcpStream, UnixStream};
@@ -12,24 +14,32 @@ use tokio::time::timeout;
 use super::dialogue::{Cue, Dialogue};
 use super::feed::{Sink, feed};
 use super::session::{BoxFuture, ByteStream, Exec, ExecError, ExitStatus, Output, Session};
+use super::wait::{SUDO_LIMIT, Wait};
 
 /// The bytes read from a pipe at once: the size of a Linux pipe.
 const CHUNK: usize = 64 * 1024;
 
 /// The time limit for a local connection; the same as for one SSH hop.
-const TUNNEL_DEADLINE: std::time::Duration = std::time::Duration::from_secs(20);
+const TUNNEL_DEADLINE: Duration = Duration::from_secs(20);
 
 /// This machine, under the inventory's name for it.
 pub struct LocalSession {
     host: String,
     closed: watch::Sender<bool>,
+    sudo: Wait,
+    sudo_limit: Duration,
 }
 
 impl LocalSession {
     /// Returns a session that runs commands as quorate's own user.
     #[must_use]
     pub fn new(host: &str) -> Self {
-        Self { host: host.to_owned(), closed: watch::Sender::new(false) }
+        Self { host: host.to_owned(), closed: watch::Sender::new(false), sudo: Wait::default(), sudo_limit: SUDO_LIMIT }
+    }
+
+    /// Returns the session with this wait for sudo, which lasts at least as long as the host's connect timeout.
+    pub(super) fn waiting(self, sudo: Wait, timeout: Option<Duration>) -> Self {
+        Self { sudo, sudo_limit: SUDO_LIMIT.max(timeout.unwrap_or_default()), ..self }
     }
 
     fn lost(&self, detail: impl ToString, started: bool) -> ExecError {
@@ -55,15 +65,16 @@ impl LocalSession {
             .kill_on_drop(true)
             .spawn()
             .map_err(|e| self.lost(format!("/bin/sh: {e}"), false))?;
-        let mut group = Group::of(&child);
+        let group = Group::of(&child);
         let deadline = exec.deadline;
         let ended = tokio::select! {
-            ended = timeout(deadline, self.talk(&mut child, exec)) => ended,
+            ended = timeout(deadline, self.talk(&mut child, exec, &group)) => ended,
             _ = closed.wait_for(|c| *c) => return Err(self.lost("the session was closed", true)),
         };
-        let output = ended.map_err(|_| ExecError::Deadline { host: self.host.clone(), deadline })??;
-        group.ended();
-        Ok(output)
+        ended.unwrap_or_else(|_| {
+            group.kill();
+            Err(ExecError::Deadline { host: self.host.clone(), deadline })
+        })
     }
 
     async fn keep(&self, mut pipe: ChildStdout, mut sink: Sink) -> Result<(Vec<u8>, u64), ExecError> {
@@ -81,12 +92,23 @@ impl LocalSession {
         mut dialogue: Dialogue,
         cues: mpsc::UnboundedSender<Cue>,
     ) -> Result<(Vec<u8>, u64), ExecError> {
-        let mut chunk = vec![0; CHUNK];
-        while let Some(bytes) = next(&mut pipe, &mut chunk).await.map_err(|e| self.local(&e))? {
+        let (mut chunk, began) = (vec![0; CHUNK], Instant::now());
+        let mut sudo_is_late = std::pin::pin!(self.sudo.over(self.sudo_limit));
+        loop {
+            let read = tokio::select! {
+                read = next(&mut pipe, &mut chunk) => read,
+                waited = &mut sudo_is_late, if dialogue.is_open() => {
+                    return Err(ExecError::Deadline { host: self.host.clone(), deadline: waited });
+                }
+            };
+            let Some(bytes) = read.map_err(|e| self.local(&e))? else { break };
             let mut own = Vec::new();
             let heard = dialogue.push(bytes, &mut own);
             sink.push(&own).await.map_err(|e| self.local(&e))?;
             for cue in heard.map_err(|_| ExecError::BecomeRefused { host: self.host.clone() })? {
+                if matches!(cue, Cue::Ready) {
+                    self.sudo.note_answer(began.elapsed());
+                }
                 // A feeder that has finished does not need the cue.
                 drop(cues.send(cue));
             }
@@ -96,7 +118,7 @@ impl LocalSession {
     }
 
     /// Feeds and drains a command until it has exited and closed its output.
-    async fn talk(&self, child: &mut Child, exec: Exec) -> Result<Output, ExecError> {
+    async fn talk(&self, child: &mut Child, exec: Exec, group: &Group) -> Result<Output, ExecError> {
         let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
         let (Some(stdin), Some(stdout), Some(stderr)) = pipes else {
             return Err(self.lost("no pipes", true));
@@ -106,9 +128,13 @@ impl LocalSession {
         let feeding = feed(stdin, exec.stdin, dialogue.waits(), heard);
         let out = self.keep(stdout, Sink::new(exec.stdout));
         let err = self.listen(stderr, Sink::new(exec.stderr), dialogue, cues);
-        let ending = async {
-            let ((stdout, stdout_dropped), (stderr, stderr_dropped)) = tokio::try_join!(out, err)?;
+        let exit = async {
             let status = child.wait().await.map_err(|e| self.lost(e, true))?;
+            group.has_exited.store(true, Ordering::Relaxed);
+            Ok(status)
+        };
+        let ending = async {
+            let ((stdout, stdout_dropped), (stderr, stderr_dropped), status) = tokio::try_join!(out, err, exit)?;
             Ok(Output { status: status_of(status), stdout, stderr, stdout_dropped, stderr_dropped })
         };
         tokio::pin!(feeding, ending);
@@ -156,23 +182,29 @@ fn signal_name(number: i32) -> String {
 }
 
 /// The process group of a command; killed as a whole unless the command has exited by itself.
-struct Group(Option<rustix::process::Pid>);
+struct Group {
+    leader: Option<rustix::process::Pid>,
+    has_exited: AtomicBool,
+}
 
 impl Group {
     fn of(child: &Child) -> Self {
-        Self(child.id().and_then(|id| rustix::process::Pid::from_raw(id.cast_signed())))
+        let leader = child.id().and_then(|id| rustix::process::Pid::from_raw(id.cast_signed()));
+        Self { leader, has_exited: AtomicBool::new(false) }
     }
 
-    const fn ended(&mut self) {
-        self.0 = None;
+    fn kill(&self) {
+        if let Some(leader) = self.leader {
+            // If the group no longer exists, the goal is reached.
+            let _gone = rustix::process::kill_process_group(leader, rustix::process::Signal::KILL);
+        }
     }
 }
 
 impl Drop for Group {
     fn drop(&mut self) {
-        if let Some(leader) = self.0 {
-            // If the group no longer exists, the goal is reached.
-            let _gone = rustix::process::kill_process_group(leader, rustix::process::Signal::KILL);
+        if !self.has_exited.load(Ordering::Relaxed) {
+            self.kill();
         }
     }
 }

@@ -1,21 +1,18 @@
 //! A resident command: one shell on a host that runs one piece of work after the other, so that not each of them costs a channel, a login shell and
 //! sudo. The caller defines what is sent to the shell and how answers are told apart; this module keeps the shell, writes to it and reads from it.
 
-use std::collections::HashMap;
-use std::io;
-use std::pin::Pin;
+use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
-use memchr::memmem;
 use parking_lot::{Mutex, MutexGuard};
-use tokio::io::{AsyncWrite, AsyncWriteExt as _, SimplexStream, WriteHalf};
+use tokio::io::{AsyncWriteExt as _, SimplexStream, WriteHalf};
 use tokio::sync::Notify;
-use tokio::task::JoinHandle;
+use tokio::task::{AbortHandle, JoinHandle};
 
-use super::capture::Capture;
+use super::hearing::{Ear, Heard, Marks};
+use super::lingering::Lingering;
 use super::session::{Drain, Exec, ExecError, ExitStatus, Output, Prompt, Session, Stdin};
 
 /// The buffer between quorate and the channel; a writer of more waits.
@@ -38,17 +35,10 @@ const MOST: usize = 2;
 /// in the lab, measured 2026-12-18), and costs the host more than most pieces of work.
 const PATIENCE: Duration = Duration::from_millis(200);
 
-const DIFFERENT: &str = "the two outputs report different results of one command";
+/// The maximum number of channels on one connection that are kept open for the children of finished commands.
+const LINGERING: usize = 2;
 
-/// The marks around the answer to one piece of work, on both outputs. They are random for each piece, so that no earlier output can contain them.
-#[derive(Clone, Debug)]
-pub struct Marks {
-    /// Printed before the answer, as a whole line with its line feed; kept in the output.
-    pub begin: String,
-    /// Printed after the answer, followed by the exit code and a line feed; removed from the output. A `+` after the exit code means that the resident command
-    /// ends now, since something is left behind that may print more: all of it belongs to the answer.
-    pub end: String,
-}
+const DIFFERENT: &str = "the two outputs report different results of one command";
 
 /// Why a piece of work has no answer.
 #[derive(Debug)]
@@ -59,148 +49,15 @@ pub enum Unanswered {
     Lost(ExecError),
 }
 
-/// One of the two outputs, read up to the end of a piece of work.
-#[derive(Debug)]
-struct Half {
-    marks: Marks,
-    begun: bool,
-    held: Vec<u8>,
-    kept: Capture,
-    code: Option<u32>,
-    /// Whether more may follow the end mark.
-    open: bool,
-}
-
-/// Both outputs. Bytes that arrive between two pieces of work are dropped: they come from the login shell, or from something that an earlier piece
-/// left behind.
-#[derive(Default)]
-struct Ear {
-    halves: Mutex<[Option<Half>; 2]>,
-    ended: Notify,
-}
-
-/// The writer that the channel uses for one output.
-struct Hearing {
-    ear: Arc<Ear>,
-    which: usize,
-}
-
 /// A resident command on one connection. Dropping it ends the command.
 pub struct Resident {
     input: WriteHalf<SimplexStream>,
-    ear: Arc<Ear>,
+    channel: Lingering,
     exec: JoinHandle<Result<Output, ExecError>>,
     host: String,
     began: Instant,
     /// The texts that the caller has sent to the command to keep, in their order.
     pub kept: Vec<&'static str>,
-}
-
-impl Half {
-    fn new(marks: Marks, cap: usize) -> Self {
-        Self { marks, begun: false, held: Vec::new(), kept: Capture::new(cap), code: None, open: false }
-    }
-
-    /// Takes the next bytes; ignores everything after the end mark, unless more may follow.
-    fn push(&mut self, bytes: &[u8]) {
-        if self.code.is_some() {
-            if self.open {
-                self.kept.push(bytes);
-            }
-            return;
-        }
-        self.held.extend_from_slice(bytes);
-        if !self.begun {
-            let Some(at) = memmem::find(&self.held, self.marks.begin.as_bytes()) else {
-                let keep = self.marks.begin.len().saturating_sub(1);
-                self.held.drain(..self.held.len().saturating_sub(keep));
-                return;
-            };
-            self.held.drain(..at + self.marks.begin.len());
-            self.kept.push(self.marks.begin.as_bytes());
-            self.begun = true;
-        }
-        match memmem::find(&self.held, self.marks.end.as_bytes()) {
-            None => {
-                let keep = self.marks.end.len().saturating_sub(1);
-                let own: Vec<u8> = self.held.drain(..self.held.len().saturating_sub(keep)).collect();
-                self.kept.push(&own);
-            }
-            Some(at) => {
-                let own: Vec<u8> = self.held.drain(..at).collect();
-                self.kept.push(&own);
-                let line = self.held.get(self.marks.end.len()..).unwrap_or_default();
-                let Some(stop) = line.iter().position(|byte| *byte == b'\n') else { return };
-                let said = line.get(..stop).and_then(|said| std::str::from_utf8(said).ok()).unwrap_or_default().trim();
-                let code = said.strip_suffix('+');
-                if code.is_some() {
-                    self.open = true;
-                    self.kept.push(line.get(stop + 1..).unwrap_or_default());
-                }
-                let code = code.unwrap_or(said).parse().ok();
-                // A shell reports 0 to 255; anything else is not an exit code.
-                self.code = Some(code.unwrap_or(u32::MAX));
-            }
-        }
-    }
-}
-
-impl Ear {
-    fn halves(&self) -> MutexGuard<'_, [Option<Half>; 2]> {
-        self.halves.lock()
-    }
-
-    fn take(&self, which: usize, bytes: &[u8]) {
-        let mut halves = self.halves();
-        if let Some(half) = halves.get_mut(which).and_then(Option::as_mut) {
-            half.push(bytes);
-            if half.code.is_some() {
-                self.ended.notify_one();
-            }
-        }
-    }
-
-    fn listen(&self, marks: &Marks, caps: [usize; 2]) {
-        *self.halves() = caps.map(|cap| Some(Half::new(marks.clone(), cap)));
-    }
-
-    fn is_answered(&self) -> bool {
-        self.halves().iter().flatten().all(|half| half.code.is_some() && !half.open)
-    }
-
-    /// Whether the resident command has said that it ends after this answer.
-    fn is_last(&self) -> bool {
-        self.halves().iter().flatten().all(|half| half.open)
-    }
-
-    fn is_begun(&self) -> bool {
-        self.halves().iter().flatten().any(|half| half.begun)
-    }
-
-    /// Returns the answer if both outputs report the same exit code; stops listening in any case.
-    fn answer(&self) -> Option<Output> {
-        let [out, err] = std::mem::take(&mut *self.halves());
-        let (out, err) = (out?, err?);
-        let code = out.code.filter(|code| *code <= 255 && err.code == Some(*code))?;
-        let (stdout, stdout_dropped) = out.kept.into_parts();
-        let (stderr, stderr_dropped) = err.kept.into_parts();
-        Some(Output { status: ExitStatus::Code(code), stdout, stderr, stdout_dropped, stderr_dropped })
-    }
-}
-
-impl AsyncWrite for Hearing {
-    fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        self.ear.take(self.which, bytes);
-        Poll::Ready(Ok(bytes.len()))
-    }
-
-    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Poll::Ready(Ok(()))
-    }
-
-    fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Poll::Ready(Ok(()))
-    }
 }
 
 impl Resident {
@@ -209,7 +66,7 @@ impl Resident {
     pub fn begin(session: Arc<dyn Session>, command: String, prompt: Option<Prompt>) -> Self {
         let (source, input) = tokio::io::simplex(PIPE);
         let ear = Arc::new(Ear::default());
-        let into = |which| Drain::Stream(Box::new(Hearing { ear: Arc::clone(&ear), which }));
+        let into = |which| Drain::Stream(ear.writer(which));
         let exec = Exec {
             command,
             stdin: Stdin::Stream(Box::new(source)),
@@ -220,7 +77,14 @@ impl Resident {
         };
         let host = session.host().to_owned();
         let exec = tokio::spawn(async move { session.exec(exec).await });
-        Self { input, ear, exec, host, began: Instant::now(), kept: Vec::new() }
+        Self {
+            input,
+            channel: Lingering::new(ear, exec.abort_handle()),
+            exec,
+            host,
+            began: Instant::now(),
+            kept: Vec::new(),
+        }
     }
 
     /// Sends the text and waits for the answer; keeps at most `caps` bytes of the two outputs.
@@ -234,16 +98,14 @@ impl Resident {
         caps: [usize; 2],
         deadline: Duration,
     ) -> Result<Output, Unanswered> {
-        self.ear.listen(marks, caps);
-        let (ear, input) = (Arc::clone(&self.ear), &mut self.input);
+        let (ear, input) = (Arc::clone(&self.channel.ear), &mut self.input);
+        ear.listen(marks, caps);
         let answered = async {
             // A command that has ended accepts nothing; its result shows the reason.
             if input.write_all(text).await.is_err() {
                 return std::future::pending().await;
             }
-            while !ear.is_answered() {
-                ear.ended.notified().await;
-            }
+            ear.answered().await;
         };
         let ended = tokio::select! {
             biased;
@@ -258,12 +120,12 @@ impl Resident {
             Unanswered::Lost(ExecError::Lost { host, detail, started: true })
         };
         match ended {
-            None => self.ear.answer().ok_or_else(|| lost(DIFFERENT)),
-            Some(Ok(Ok(_))) if self.ear.is_last() => self.ear.answer().ok_or_else(|| lost(DIFFERENT)),
+            None => ear.heard().and_then(output).ok_or_else(|| lost(DIFFERENT)),
+            Some(Ok(Ok(_))) if ear.is_last() => ear.heard().and_then(output).ok_or_else(|| lost(DIFFERENT)),
             Some(Ok(Err(ExecError::Lost { detail, .. }))) => Err(lost(&detail)),
             Some(Ok(Err(error))) => Err(Unanswered::Lost(error)),
             // All of its output has arrived, and it starts nothing without first printing the mark.
-            Some(Ok(Ok(_))) if !self.ear.is_begun() => Err(Unanswered::NotBegun),
+            Some(Ok(Ok(_))) if !ear.is_begun() => Err(Unanswered::NotBegun),
             Some(_) => Err(lost("the shell ended before the command that it ran")),
         }
     }
@@ -271,14 +133,25 @@ impl Resident {
     /// Whether the command has ended, so that it can't be asked any more.
     #[must_use]
     pub fn has_ended(&self) -> bool {
-        self.exec.is_finished()
+        self.exec.is_finished() || self.channel.ear.is_last()
+    }
+
+    /// Whether sudo or the login shell has printed this at the start.
+    #[must_use]
+    pub fn began_with(&self, text: &str) -> bool {
+        memchr::memmem::find(&self.channel.ear.first_words(), text.as_bytes()).is_some()
+    }
+
+    /// Returns the channel of a command that has ended, on which a child may print more.
+    pub(crate) fn into_lingering(self) -> Lingering {
+        self.channel
     }
 }
 
-impl Drop for Resident {
-    fn drop(&mut self) {
-        self.exec.abort();
-    }
+/// Returns the answer if both outputs report the same exit code.
+fn output(heard: Heard) -> Option<Output> {
+    let ((stdout, stdout_dropped), (stderr, stderr_dropped)) = (heard.stdout, heard.stderr);
+    Some(Output { status: ExitStatus::Code(heard.code?), stdout, stderr, stdout_dropped, stderr_dropped })
 }
 
 /// The resident commands of one connection, one for each user; a caller that finds one busy for long does without it.
@@ -294,6 +167,8 @@ pub struct Residents {
 #[derive(Default)]
 struct Kept {
     places: HashMap<String, Slot>,
+    /// The channels that are kept open for the children of finished commands, the oldest first.
+    lingering: VecDeque<AbortHandle>,
     closed: bool,
 }
 
@@ -393,11 +268,21 @@ impl Residents {
         self.allow_start(user);
     }
 
+    /// Counts a channel that is kept open for the child of a finished command; closes the oldest if there are too many.
+    pub(crate) fn count_lingering(&self, channel: &Lingering) {
+        let mut kept = self.kept();
+        kept.lingering.retain(|task| !task.is_finished());
+        kept.lingering.push_back(channel.task.clone());
+        let surplus = kept.lingering.len().saturating_sub(LINGERING);
+        kept.lingering.drain(..surplus).for_each(|task| task.abort());
+    }
+
     /// Allows no more resident commands on this connection, and ends idle ones. A host that allows few sessions needs this one for other things.
     pub fn close(&self) {
         let mut kept = self.kept();
         kept.closed = true;
         kept.places.clear();
+        kept.lingering.drain(..).for_each(|task| task.abort());
         drop(kept);
         self.changed.notify_waiters();
     }

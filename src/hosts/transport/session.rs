@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use secrecy::SecretString;
 use tokio::io::{AsyncRead, AsyncWrite};
 
+use super::login_options::LoginOptions;
 use super::resident::Residents;
 
 /// A boxed future, so that a session can be a trait object.
@@ -40,7 +41,7 @@ pub struct Target {
     pub jump: Vec<String>,
     /// Other routes, from `quorate_fallback_jumps`: the jump hosts of each. A route is tried if the jump hosts of the previous one are unreachable.
     pub fallbacks: Vec<Vec<String>>,
-    /// The time limit for the connection and login of one hop.
+    /// The time limit for the connection and the key exchange.
     pub connect_timeout: Option<Duration>,
 }
 
@@ -88,12 +89,12 @@ pub enum Drain {
 ///
 /// Both marks are random for every command: a host that prints a fake prompt gets no password.
 pub struct Prompt {
-    /// The prompt that sudo was told to print when it wants the password.
+    /// The prompt that sudo was told to print when it wants the password; empty if there is no password, and input is then sent at once.
     pub ask: String,
     /// The password.
     pub reply: SecretString,
     /// The mark that the command prints once it runs; input is sent only after it. Both marks are removed from
-    /// [`Output::stderr`].
+    /// [`Output::stderr`]. If this one does not come in time, the result is [`ExecError::Deadline`] with the time waited.
     pub ready: String,
 }
 
@@ -295,6 +296,9 @@ pub trait Session: Send + Sync {
         None
     }
 
+    /// Shows the operator a warning about the host, if the session has a way to.
+    fn warn(&self, _text: &str) {}
+
     /// Closes the connection; commands that are still running lose their channel.
     fn close(&self) -> BoxFuture<'_, ()>;
 }
@@ -306,4 +310,16 @@ pub trait Connector: Send + Sync {
     /// # Errors
     /// See [`ConnectError`].
     fn connect<'a>(&'a self, target: &'a Target) -> BoxFuture<'a, Result<Arc<dyn Session>, ConnectError>>;
+
+    /// Connects to a target that has options of its own; a connector that does not use SSH ignores them.
+    ///
+    /// # Errors
+    /// See [`ConnectError`].
+    fn connect_with<'a>(
+        &'a self,
+        target: &'a Target,
+        _login: &'a LoginOptions,
+    ) -> BoxFuture<'a, Result<Arc<dyn Session>, ConnectError>> {
+        self.connect(target)
+    }
 }

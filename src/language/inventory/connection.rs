@@ -31,6 +31,10 @@ const FALLBACK: &str = "quorate_fallback";
 /// Each route that does not answer costs a connect timeout, and four are more than anyone has.
 const MOST_ROUTES: usize = 4;
 
+/// The variables with options of ssh(1), in the order in which Ansible passes them. Each replaces the setting of ansible.cfg that has its name without
+/// `ansible_`.
+pub const SSH_ARGUMENTS: [&str; 3] = ["ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"];
+
 /// The longest connect timeout that is accepted as intended: one hour.
 const LONGEST_TIMEOUT_S: u64 = 3600;
 
@@ -45,6 +49,12 @@ pub struct ConnectionVars {
     pub user: Option<String>,
     /// Private key file, with a leading `~/` replaced by the home folder.
     pub identity: Option<PathBuf>,
+    /// Whether `identity` is only the first `-i` of `ssh_arguments`.
+    pub is_identity_an_argument: bool,
+    /// The values of the variables in [`SSH_ARGUMENTS`].
+    pub ssh_arguments: [Option<String>; 3],
+    /// `ansible_sshpass_prompt`
+    pub password_prompt: Option<String>,
     /// Login password, if one is set.
     pub password: Option<SecretString>,
     /// Whether the host is this machine, so that no connection is made.
@@ -98,7 +108,7 @@ pub fn is_meant_by(name: &str) -> bool {
 ///
 /// # Errors
 /// The first variable that is invalid, or that asks for something that quorate does not support: another connection or become
-/// method, an unsupported SSH option that would change the connection, or no host key checking.
+/// method, or an SSH option that `ssh` refuses too.
 pub fn from_vars(host: &str, vars: &IndexMap<String, Value>) -> Result<ConnectionVars, ConnectionFault> {
     let reader = VariablesReader { host, vars };
     let local = reader.local()?;
@@ -109,6 +119,9 @@ pub fn from_vars(host: &str, vars: &IndexMap<String, Value>) -> Result<Connectio
         port: reader.port()?.or_else(|| arguments.port.as_deref().and_then(address::port_from)),
         user: reader.user(&["ansible_user", "ansible_ssh_user"])?.or(arguments.user),
         identity: reader.identity()?.or(arguments.identity.as_deref().map(at_home)),
+        is_identity_an_argument: reader.identity()?.is_none(),
+        ssh_arguments: SSH_ARGUMENTS.map(|key| reader.text_of(key)),
+        password_prompt: reader.text_of("ansible_sshpass_prompt").filter(|prompt| !prompt.is_empty()),
         password: reader.secret(&["ansible_password", "ansible_ssh_pass", "ansible_ssh_password"])?,
         local,
         jumps: arguments.jumps,
@@ -164,6 +177,11 @@ impl<'v> VariablesReader<'v> {
             Value::Number(number) => Ok(number.to_string()),
             _ => Err(self.fault(key, "must be text")),
         }
+    }
+
+    /// Returns the text of a variable, if it has one.
+    fn text_of(&self, key: &'static str) -> Option<String> {
+        self.last_set(&[key]).and_then(|(key, value)| self.text(key, value).ok())
     }
 
     fn local(&self) -> Result<bool, ConnectionFault> {
@@ -237,22 +255,15 @@ impl<'v> VariablesReader<'v> {
     /// Reads the variables with SSH options; the first one that sets an option counts, because its options come first for ssh(1).
     fn arguments(&self) -> Result<SshArguments, ConnectionFault> {
         let mut said = SshArguments::default();
-        for key in ["ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"] {
+        for key in SSH_ARGUMENTS {
             let Some((key, value)) = self.last_set(&[key]) else { continue };
             let found = jump::from_args(&self.text(key, value)?).map_err(|message| self.fault(key, message))?;
-            let wrong =
-                |what: &str, value: &str| self.fault(key, format!("`{}` is not a {what}", names::visible(value)));
-            if let Some(port) = found.port.as_deref().filter(|port| address::port_from(port).is_none()) {
-                return Err(wrong("port", port));
-            }
             if let Some(fault) = found.user.as_deref().and_then(names::user_fault) {
                 return Err(self.fault(key, fault));
             }
-            if let Some(timeout) = found.timeout.as_deref().filter(|timeout| seconds(timeout).is_none()) {
-                return Err(wrong("whole number of seconds from 1 to 3600", timeout));
-            }
             said = SshArguments {
-                jumps: said.jumps.or(found.jumps),
+                jumps: if said.has_route { said.jumps } else { found.jumps },
+                has_route: said.has_route || found.has_route,
                 user: said.user.or(found.user),
                 port: said.port.or(found.port),
                 identity: said.identity.or(found.identity),

@@ -61,6 +61,7 @@ impl Module for WaitForConnection {
 }
 
 async fn attempt(call: &Call<'_>) -> Result<(), Failure> {
+    call.fleet.allow_login(call.host);
     let ran = call.fleet.probe(call.host).await?.once().run(&["true"]).await?;
     if ran.success() { Ok(()) } else { Err(Failure::new(Fault::Failed, ran.words())) }
 }

@@ -78,6 +78,11 @@ pub trait Fleet: Send + Sync {
     /// Read-only access to a host; connects if necessary.
     fn probe<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Result<crate::remote::Probe, Failure>>;
 
+    /// Lets the next probe try a login that the host has refused: a new machine may get its key after sshd has started.
+    fn allow_login(&self, host: &str) {
+        let _ = host;
+    }
+
     /// Write access to a host; `None` in a check run, and for callers that may only ask.
     fn change<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Result<Option<crate::remote::Change>, Failure>> {
         let _ = host;

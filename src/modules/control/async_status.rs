@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::events::Fault;
-use crate::transport::BoxFuture;
+use crate::transport::{BoxFuture, LateOutput};
 use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `async_status`.
@@ -31,15 +31,40 @@ pub const ROW: Row = Row {
 /// The tasks in the background by their IDs, with the results of those that have ended.
 #[derive(Default)]
 #[doc(hidden)]
-pub struct Jobs(Mutex<HashMap<String, Option<Map<String, Value>>>>);
+pub struct Jobs(Mutex<HashMap<String, Option<Ended>>>);
+
+/// A task that has ended.
+#[derive(Clone)]
+struct Ended {
+    result: Map<String, Value>,
+    /// What a child of its command has printed since.
+    late: LateOutput,
+}
+
+impl Ended {
+    /// Returns the result with all output so far.
+    fn result(self) -> Map<String, Value> {
+        let Self { mut result, late } = self;
+        for (key, more) in ["stdout", "stderr"].into_iter().zip(late.so_far()).filter(|(_, more)| !more.is_empty()) {
+            let Some(Value::String(text)) = result.get_mut(key) else { continue };
+            if !text.is_empty() && !text.ends_with('\n') {
+                text.push('\n');
+            }
+            text.push_str(String::from_utf8_lossy(&more).trim_end_matches(['\r', '\n']));
+            let lines = text.lines().collect();
+            result.insert(format!("{key}_lines"), lines);
+        }
+        result
+    }
+}
 
 impl Jobs {
     pub fn begin(&self, id: &str) {
         self.0.lock().insert(id.to_owned(), None);
     }
 
-    pub fn end(&self, id: &str, result: Map<String, Value>) {
-        self.0.lock().insert(id.to_owned(), Some(result));
+    pub fn end(&self, id: &str, result: Map<String, Value>, late: LateOutput) {
+        self.0.lock().insert(id.to_owned(), Some(Ended { result, late }));
     }
 }
 
@@ -63,7 +88,7 @@ impl Module for AsyncStatus {
             };
             result.insert("started".to_owned(), json!(true));
             result.insert("finished".to_owned(), json!(ended.is_some()));
-            let ended = ended.unwrap_or_default();
+            let ended = ended.map(Ended::result).unwrap_or_default();
             let is = |key: &str| ended.get(key).and_then(Value::as_bool).unwrap_or(false);
             let changed = is("changed");
             let failed = is("failed");

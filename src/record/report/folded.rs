@@ -104,7 +104,7 @@ impl<W: Write + Send> Folded<W> {
     /// Counts the hosts that have answered, on standard error if that is a terminal: the answers come only at the end.
     #[must_use]
     pub fn counting(self) -> Self {
-        let answered = ProgressBar::new(0);
+        let answered = super::bars::ALL.add(ProgressBar::new(0));
         // The template is a constant; if it were invalid, the bar would keep its default look.
         if let Ok(style) = ProgressStyle::with_template("{spinner} {pos} of {len} hosts have answered {elapsed}") {
             answered.set_style(style);

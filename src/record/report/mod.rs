@@ -1,6 +1,7 @@
 //! The output of a run for people and programs: each part reads events and nothing else.
 
 mod advice;
+mod bars;
 mod brief;
 mod diff;
 mod downtime;
@@ -22,6 +23,8 @@ mod style;
 mod terminal;
 mod value;
 
+#[doc(hidden)]
+pub use bars::without_bars;
 pub use brief::Brief;
 pub use escape::{escaped, escaped_line};
 pub use folded::Folded;

@@ -41,12 +41,16 @@ impl<'b> Batch<'b> {
             "reset_connection" => {
                 for host in &wanted {
                     self.engine.connections.forget(host).await;
+                    self.engine.connections.allow_retry(host);
                 }
             }
             "end_batch" if first => return Err(Break::Batch),
             "end_play" if first => return Err(Break::Play),
             "clear_facts" if first => self.planned.hosts.iter().for_each(|host| self.engine.store.forget_facts(host)),
-            "clear_host_errors" if first => self.engine.hosts.clear_errors(),
+            "clear_host_errors" if first => {
+                self.engine.hosts.clear_errors();
+                self.planned.hosts.iter().for_each(|host| self.engine.connections.allow_retry(host));
+            }
             known if ACTIONS.contains(&known) => {}
             other => return Err(input(format!("{}: meta has no action `{other}`", task.place)).into()),
         }

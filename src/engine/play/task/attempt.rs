@@ -10,6 +10,7 @@ use crate::engine::run::scope::HostScope;
 use crate::events::{Fault, Kind, Status};
 use crate::modules::{self, Failure, Outcome};
 use crate::playbook::Expression;
+use crate::transport::LateOutput;
 
 use super::PreparedTask;
 use super::background::Pace;
@@ -113,10 +114,11 @@ impl PreparedTask<'_> {
 
     /// Calls the module once, and applies the task's `changed_when` and `failed_when` to the result.
     async fn attempt(&self, scope: &HostScope<'_>) -> TaskResult {
+        let late = LateOutput::default();
         let (answer, delegated_to) = match self.pace(scope).await {
-            Ok(Pace::Waits) => self.call(scope).await,
+            Ok(Pace::Waits) => self.call(scope, None).await,
             Ok(Pace::Within) => {
-                let (answer, delegated_to) = self.call(scope).await;
+                let (answer, delegated_to) = self.call(scope, Some(&late)).await;
                 (answer.map(finished), delegated_to)
             }
             Ok(Pace::Background) => (Ok(self.put_off(scope)), None),
@@ -124,7 +126,7 @@ impl PreparedTask<'_> {
         };
         let mut end = TaskResult::from_answer(answer);
         end.delegated_to = delegated_to;
-        self.as_job(scope, &mut end);
+        self.as_job(scope, &mut end, late);
         end = self.including(scope, end);
         let delegates = end.delegated_to.is_some()
             && self.flag(scope, "delegate_facts", |d| d.delegate_facts.as_ref()).unwrap_or(false);

@@ -13,6 +13,7 @@ use crate::events::Fault;
 use crate::inventory::Node;
 use crate::modules::async_status::Jobs;
 use crate::modules::{Failure, Outcome};
+use crate::transport::LateOutput;
 
 use super::permission::CallFleet;
 use super::{Job, PreparedTask};
@@ -65,7 +66,9 @@ impl PreparedTask<'_> {
             return Ok(Pace::Within);
         }
         let delegate = self.delegate(scope)?;
-        let has_members = CallFleet::new(self, scope, delegate.as_deref().unwrap_or(scope.host)).has_members().await?;
+        let host = delegate.as_deref().unwrap_or(scope.host);
+        let members_on = self.members_on(host, &self.connection_of(scope, host)?);
+        let has_members = CallFleet::new(self, scope, &members_on).has_members().await?;
         if has_members {
             let place = &self.task.place;
             self.engine.warn_once(format!(
@@ -92,13 +95,15 @@ impl PreparedTask<'_> {
         self.task.r#async.is_some() && matches!(poll, Ok(Some(Duration::ZERO)))
     }
 
-    /// Keeps the result of a task with `poll: 0` for which the playbook has waited all the same, so that `async_status` finds it.
-    pub(super) fn as_job(&self, scope: &HostScope<'_>, end: &mut TaskResult) {
-        if !self.is_detached(scope) || end.failed() || end.result.contains_key(ID) {
+    /// Keeps the result of a task with `async` for which the playbook has waited, so that `async_status` finds it: with `poll: 0`, or if a child
+    /// of its command may print more.
+    pub(super) fn as_job(&self, scope: &HostScope<'_>, end: &mut TaskResult, late: LateOutput) {
+        let is_wanted = late.has_child() || (self.is_detached(scope) && !end.result.contains_key(ID));
+        if !is_wanted || end.failed() {
             return;
         }
         let id = new_id();
-        self.engine.kept.of::<Jobs>().end(&id, end.result.clone());
+        self.engine.kept.of::<Jobs>().end(&id, end.result.clone(), late);
         end.result.insert(ID.to_owned(), Value::from(id));
     }
 
@@ -110,7 +115,8 @@ impl PreparedTask<'_> {
 
     async fn perform_job(&self, job: &Job) {
         let scope = self.scope(&job.host, job.local.clone());
-        let (answer, _) = self.call(&scope).await;
-        self.engine.kept.of::<Jobs>().end(&job.id, TaskResult::from_answer(answer).result);
+        let late = LateOutput::default();
+        let (answer, _) = self.call(&scope, Some(&late)).await;
+        self.engine.kept.of::<Jobs>().end(&job.id, TaskResult::from_answer(answer).result, late);
     }
 }

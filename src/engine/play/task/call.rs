@@ -11,7 +11,7 @@ use crate::engine::cluster::{gates, locking};
 use crate::engine::live::connections::NoSession;
 use crate::engine::live::escalation::becomes;
 use crate::engine::run::interrupt::StopRequest;
-use crate::engine::run::reach::resolve;
+use crate::engine::run::reach::{Resolved, resolve};
 use crate::engine::run::scope::HostScope;
 use crate::events::{Fault, Kind};
 use crate::modules::arguments::{boolean, complete};
@@ -19,7 +19,7 @@ use crate::modules::row::{CheckMode, NeedsTurn, Retry, RunsOn};
 use crate::modules::{Call, Failure, Outcome, host_paths};
 use crate::playbook::template::text_of;
 use crate::remote::{Change, Probe, RemoteHost, RemotePath};
-use crate::transport::{Session, Target};
+use crate::transport::{LateOutput, Session};
 
 use super::PreparedTask;
 use super::permission::{CallFleet, Limit};
@@ -37,6 +37,8 @@ struct Attempts {
     has_looked_for_boot: bool,
     /// Set as soon as any attempt does something to the host.
     has_acted: Arc<AtomicBool>,
+    /// Takes what the child of a command prints after the call, for a task with `async`.
+    late: Option<LateOutput>,
 }
 
 /// A call's access to its host.
@@ -50,19 +52,24 @@ struct Access {
 
 impl PreparedTask<'_> {
     /// Returns the module's answer, and the name of the other host that gave it, if any.
-    pub(super) async fn call(&self, scope: &HostScope<'_>) -> (Result<Outcome, Failure>, Option<String>) {
+    pub(super) async fn call(
+        &self,
+        scope: &HostScope<'_>,
+        late: Option<&LateOutput>,
+    ) -> (Result<Outcome, Failure>, Option<String>) {
         let delegate = match self.delegate(scope) {
             Ok(delegate) => delegate,
             Err(failure) => return (Err(failure), None),
         };
-        let answer = self.call_on(scope, delegate.as_deref().unwrap_or(scope.host)).await;
+        let answer = self.call_on(scope, delegate.as_deref().unwrap_or(scope.host), late.cloned()).await;
         (answer, delegate)
     }
 
     /// Calls the module until it answers, or until no further attempt may help.
-    async fn call_on(&self, scope: &HostScope<'_>, host: &str) -> Result<Outcome, Failure> {
+    async fn call_on(&self, scope: &HostScope<'_>, host: &str, late: Option<LateOutput>) -> Result<Outcome, Failure> {
         let args = self.arguments(scope)?;
-        let mut attempts = Attempts { number: 1, may_repeat: self.row.begins_anew.with(&args), ..Attempts::default() };
+        let mut attempts =
+            Attempts { number: 1, may_repeat: self.row.begins_anew.with(&args), late, ..Attempts::default() };
         loop {
             // Anything that earlier attempts may have done counts as changed, even if this one finds nothing left to do: otherwise no handler would
             // be notified.
@@ -156,17 +163,15 @@ impl PreparedTask<'_> {
     /// Connects to the host, as the user and with the environment that the task asks for.
     async fn reach(&self, scope: &HostScope<'_>, host: &str, attempts: &Attempts) -> Result<Access, Failure> {
         let engine = self.engine;
-        let name = self.fleet.name_of(host).unwrap_or_else(|| host.to_owned());
         if self.row.place == RunsOn::Control {
+            let name = self.fleet.name_of(host).unwrap_or_else(|| host.to_owned());
             let remote = RemoteHost::new(Arc::new(NoSession(host.to_owned())));
             return Ok(Access { probe: Probe::new(remote), change: None, members_on: name });
         }
-        // The task's own variables apply to its own host; a delegate has its own variables.
-        let of_delegate = self.fleet.scope(host);
-        let resolved = resolve(if host == scope.host { scope } else { &of_delegate }, self.chain)?;
+        let resolved = self.connection_of(scope, host)?;
         let place = resolved.target.place();
         let is_local = resolved.target.local;
-        let session = self.session(host, resolved.target, attempts.number).await?;
+        let session = self.session(host, &resolved, attempts.number).await?;
         let r#become = becomes(engine, &resolved.vars, |pick| self.keyword(scope, pick))?;
         // A login as that user needs no sudo, as in Ansible.
         let r#become = r#become.filter(|to| session.login().as_ref() != Some(&to.user));
@@ -177,15 +182,28 @@ impl PreparedTask<'_> {
             .with_environment(self.environment(scope)?)
             .remembering(engine.connections.sums(host, &place))
             .at(&place)
+            .keeping_late_output(attempts.late.clone())
             .staying(play.pre_tasks.len() + play.tasks.len() + play.post_tasks.len() > 1)
             .starting_in(if is_local { local_folder(scope) } else { None });
         let change = engine
             .permit
             .as_ref()
             .map(|permit| Change::new(remote.clone().fenced(fence).noting(&attempts.has_acted), permit));
-        // A task whose own connection leads to this machine has nothing to do with the members on the host.
-        let members_on = if is_local && !resolved.is_local_in_inventory { "localhost".to_owned() } else { name };
-        Ok(Access { probe: Probe::new(remote), change, members_on })
+        Ok(Access { probe: Probe::new(remote), change, members_on: self.members_on(host, &resolved) })
+    }
+
+    /// Returns how the task reaches a host. The task's own variables apply to its own host; a delegate has its own variables.
+    pub(super) fn connection_of(&self, scope: &HostScope<'_>, host: &str) -> Result<Resolved, Failure> {
+        let of_delegate = self.fleet.scope(host);
+        resolve(if host == scope.host { scope } else { &of_delegate }, self.chain)
+    }
+
+    /// Returns the host whose members the task may stop. A task whose own connection leads to this machine has nothing to do with those on its host.
+    pub(super) fn members_on(&self, host: &str, resolved: &Resolved) -> String {
+        if resolved.target.local && !resolved.is_local_in_inventory {
+            return "localhost".to_owned();
+        }
+        self.fleet.name_of(host).unwrap_or_else(|| host.to_owned())
     }
 
     /// Returns the outcome of a module that cannot predict its work, if the task only checks.
@@ -337,12 +355,12 @@ impl PreparedTask<'_> {
     ///
     /// If a host does not answer before the task has started, the task is not retried as a whole: that would repeat all of these retries. Members of
     /// clusters are an exception, because the next member must not stop while one of them is silent.
-    async fn session(&self, host: &str, target: Target, attempt: u32) -> Result<Arc<dyn Session>, Failure> {
-        let connections = &self.engine.connections;
+    async fn session(&self, host: &str, resolved: &Resolved, attempt: u32) -> Result<Arc<dyn Session>, Failure> {
+        let (connections, target, login) = (&self.engine.connections, resolved.target.clone(), &resolved.login);
         if self.strict || attempt > 1 || self.engine.members.is_on(host) {
-            return connections.session(target).await.map_err(|error| Failure::from(&error));
+            return connections.session(target, login).await.map_err(|error| Failure::from(&error));
         }
-        let session = connections.session_unless_silent(target).await;
+        let session = connections.session_unless_silent(target, login).await;
         session.map_err(|error| Failure { lost: false, ..Failure::from(&error) })
     }
 

@@ -1,15 +1,15 @@
 //! One command on a host, from its frame to its own output.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use memchr::memmem;
-use secrecy::ExposeSecret;
 use tokio::io::AsyncReadExt;
 
 use crate::remote::shell::{self, Program};
 use crate::remote::sink::{Sink, SinkHandle};
 use crate::remote::{RemoteError, RemoteHost, RemotePath};
-use crate::transport::{Drain, Exec, ExecError, ExitStatus, Output, Stdin};
+use crate::transport::{Drain, Exec, ExecError, ExitStatus, Lingering, Output, Stdin, exec_until_quiet};
 
 /// How much standard output is kept by default; what a module registers or shows is far below it.
 pub(in crate::remote) const OUTPUT_CAP: usize = 1024 * 1024;
@@ -42,8 +42,8 @@ pub struct RunOptions {
     pub deadline: Option<Duration>,
     /// How many bytes of standard output are kept.
     pub cap: Option<usize>,
-    /// Whether it is an operator's command, which may leave something behind that keeps printing. All of that belongs to its output, and nothing of it to that of
-    /// later commands.
+    /// Whether it is an operator's command, which may leave something behind that keeps printing. That belongs to its output until it is quiet for a second, and
+    /// never to that of later commands.
     pub alone: bool,
 }
 
@@ -245,28 +245,57 @@ impl RemoteHost {
             let caps = [*cap, STDERR_CAP + NOISE_CAP];
             let input = (!job.alone).then_some(input);
             if let Some(answer) = self.ask_resident(&program, input, &nonce, caps).await {
-                return answer.map(|output| (nonce, output)).map_err(|error| error.of(job.act));
+                return answer.map(|output| (nonce, output)).map_err(|error| self.of_exec(error, job.act, deadline));
             }
         }
-        let framed = program.framed(self.r#become.as_ref(), &nonce);
+        let ran = self.exec_alone(&program, job.stdin, stdout, job.alone, &nonce).await;
+        let output = ran.map_err(|error| self.of_exec(error, job.act, deadline))?;
+        if let Some(start) = memmem::find(&output.stderr, format!("{nonce}-start\n").as_bytes()) {
+            self.note_run_alone();
+            self.warn_if_logged(|mark| memmem::find(output.stderr.split_at(start).0, mark.as_bytes()).is_some());
+        }
+        Ok((nonce, output))
+    }
+
+    /// Runs the program on a channel of its own.
+    async fn exec_alone(
+        &self,
+        program: &Program<'_>,
+        stdin: Stdin,
+        stdout: Drain,
+        is_operators: bool,
+        nonce: &str,
+    ) -> Result<Output, ExecError> {
+        let caps = match stdout {
+            Drain::Capture { cap } if is_operators => Some([cap, STDERR_CAP + NOISE_CAP]),
+            _ => None,
+        };
+        let framed = match caps {
+            Some(_) => program.framed_for_operator(self.r#become.as_ref(), nonce),
+            None => program.framed(self.r#become.as_ref(), nonce),
+        };
         let exec = Exec {
             command: framed.command,
-            stdin: before(framed.text, job.stdin),
+            stdin: before(framed.text, stdin),
             stdout,
             stderr: Drain::Capture { cap: STDERR_CAP + NOISE_CAP },
-            deadline,
+            deadline: program.deadline,
             prompt: framed.prompt,
         };
-        match self.session.exec(exec).await {
-            Ok(output) => {
-                if after(&output.stderr, &format!("{nonce}-start\n")).is_some() {
-                    self.note_run_alone();
-                }
-                Ok((nonce, output))
-            }
-            Err(ExecError::BecomeRefused { .. }) => Err(self.not_become("sudo did not accept the password")),
-            Err(error) => Err(RemoteError::from(error).of(job.act)),
+        let Some(caps) = caps else { return self.session.exec(exec).await };
+        let (output, channel) =
+            exec_until_quiet(Arc::clone(&self.session), exec, format!("{nonce}-done "), caps).await?;
+        channel.into_iter().for_each(|channel| self.linger(channel));
+        Ok(output)
+    }
+
+    /// Keeps the channel of a finished command open for its child, if the caller wants that output.
+    pub(super) fn linger(&self, channel: Lingering) {
+        let Some(late) = &self.late else { return };
+        if let Some(residents) = self.session.residents() {
+            residents.count_lingering(&channel);
         }
+        late.keep(channel);
     }
 
     /// The command's own part of standard error; an error if the command never started.
@@ -299,20 +328,6 @@ impl RemoteHost {
             return self.not_become(&noise);
         }
         self.answer(act, format!("the login shell did not run the command ({:?}): {noise}", output.status))
-    }
-
-    pub(in crate::remote) fn not_become(&self, said: &str) -> RemoteError {
-        let user = self.r#become.as_ref().map(|b| b.user.clone()).unwrap_or_default();
-        let detail = if said.is_empty() { "sudo gave no reason".to_owned() } else { self.redacted(said) };
-        RemoteError::Become { host: self.name().to_owned(), user, detail }
-    }
-
-    /// Hides the password, since a host that saw it may print it back.
-    fn redacted(&self, said: &str) -> String {
-        match self.r#become.as_ref().and_then(|b| b.password.as_ref()) {
-            Some(secret) if !secret.expose_secret().is_empty() => said.replace(secret.expose_secret(), "***"),
-            _ => said.to_owned(),
-        }
     }
 
     fn local(&self, error: &std::io::Error) -> RemoteError {

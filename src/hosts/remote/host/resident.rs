@@ -3,9 +3,9 @@
 use secrecy::ExposeSecret as _;
 use sha2::{Digest as _, Sha256};
 
+use crate::remote::RemoteHost;
 use crate::remote::shell::{self, Program};
 use crate::remote::sink::hex;
-use crate::remote::{RemoteError, RemoteHost};
 use crate::transport::{ExecError, Marks, Output, Resident, Turn, Unanswered};
 
 impl RemoteHost {
@@ -20,7 +20,7 @@ impl RemoteHost {
         input: Option<&[u8]>,
         nonce: &str,
         caps: [usize; 2],
-    ) -> Option<Result<Output, RemoteError>> {
+    ) -> Option<Result<Output, ExecError>> {
         let residents = self.session.residents()?;
         if input.is_none() && !residents.take_operators() {
             return None;
@@ -41,7 +41,9 @@ impl RemoteHost {
                 program.told_for_operator(nonce, &mut resident.kept)
             }
         };
+        let is_new = !first.is_empty();
         let answer = resident.ask(&[first, text].concat(), &marks, caps, program.deadline).await;
+        self.warn_if_logged(|mark| is_new && resident.began_with(mark));
         if input.is_none() && matches!(answer, Err(Unanswered::NotBegun)) {
             turn.declined();
             return None;
@@ -60,8 +62,12 @@ impl RemoteHost {
         answer: Result<Output, Unanswered>,
         turn: Turn,
         resident: Resident,
-    ) -> Option<Result<Output, RemoteError>> {
+    ) -> Option<Result<Output, ExecError>> {
         match answer {
+            Ok(output) if resident.has_ended() => {
+                self.linger(resident.into_lingering());
+                Some(Ok(output))
+            }
             Ok(output) => {
                 turn.give_back(resident);
                 Some(Ok(output))
@@ -72,10 +78,7 @@ impl RemoteHost {
                 turn.never_again();
                 None
             }
-            Err(Unanswered::Lost(ExecError::BecomeRefused { .. })) => {
-                Some(Err(self.not_become("sudo did not accept the password")))
-            }
-            Err(Unanswered::Lost(error)) => Some(Err(error.into())),
+            Err(Unanswered::Lost(error)) => Some(Err(error)),
         }
     }
 

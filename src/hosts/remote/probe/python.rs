@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::remote::host::job::{NOISE_CAP, OUTPUT_CAP};
 use crate::remote::shell;
 use crate::remote::{Probe, Ran, RemoteError, RemotePath};
-use crate::transport::{ExecError, ExitStatus, Marks, Resident, Unanswered};
+use crate::transport::{ExitStatus, Marks, Resident, Unanswered};
 
 /// The program that runs the modules.
 const PROGRAM: &str = include_str!("python.py");
@@ -93,8 +93,10 @@ impl Python {
             "environment": environment, "folder": probe.host().folder.as_ref().map(RemotePath::as_str), "lock": lock,
         });
         probe.host().tells();
+        let is_new = !self.first.is_empty();
         let text = [std::mem::take(&mut self.first), format!("{call}\n").into_bytes()].concat();
         let answer = self.resident.ask(&text, &marks, [MOST + NOISE_CAP; 2], deadline).await;
+        probe.host().warn_if_logged(|mark| is_new && self.resident.began_with(mark));
         match answer {
             Ok(output) => {
                 self.has.insert(module.archive.clone());
@@ -108,10 +110,7 @@ impl Python {
                 Ok(Some(Ran { rc: i32::try_from(code).unwrap_or(-1), stdout, stderr, cut }))
             }
             Err(Unanswered::NotBegun) => Ok(None),
-            Err(Unanswered::Lost(ExecError::Deadline { host, deadline })) => {
-                Err(RemoteError::Late { host, act: "run a module".to_owned(), deadline })
-            }
-            Err(Unanswered::Lost(error)) => Err(error.into()),
+            Err(Unanswered::Lost(error)) => Err(probe.host().of_exec(error, "run a module", deadline)),
         }
     }
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::Bench;
 use super::resident::{Connection, connection};
 use crate::remote::{Probe, Ran, RunOptions};
+use crate::transport::LateOutput;
 
 fn operators() -> RunOptions {
     RunOptions { alone: true, ..RunOptions::default() }
@@ -156,4 +157,26 @@ async fn a_command_whose_caller_is_gone_ends_with_its_loader() {
     assert!(cut.is_err());
     assert_eq!(shell(&probe, "echo again").await.stdout, b"again\n");
     assert_eq!(connection.begun(), 3);
+}
+
+#[tokio::test]
+async fn a_command_ends_though_its_child_keeps_the_output_open_and_the_child_lives_on() {
+    let bench = Bench::new();
+    let (_quiet, _, resident) = Quiet::begun().await;
+    for (number, probe) in [resident, bench.probe()].into_iter().enumerate() {
+        let go = bench.at(&format!("go{number}"));
+        let late = LateOutput::default();
+        let probe = Probe::new(probe.host().clone().keeping_late_output(Some(late.clone())));
+        let ran =
+            shell(&probe, &format!("(until [ -e {go} ]; do sleep 0.05; done; echo late) & echo mine; exit 3")).await;
+        assert_eq!((ran.rc, ran.stdout.as_slice(), ran.stderr.as_slice()), (3, &b"mine\n"[..], &b""[..]));
+        assert_eq!(shell(&probe, "echo next").await.stdout, b"next\n");
+        std::fs::write(go.as_str(), "").unwrap();
+        let printed = async {
+            while late.so_far() != [b"late\n".to_vec(), Vec::new()] {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(60), printed).await.unwrap();
+    }
 }

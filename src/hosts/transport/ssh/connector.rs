@@ -1,24 +1,24 @@
 //! [`SshConnector`]: connects to hosts, through shared connections to their jump hosts.
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use tokio::sync::Mutex as AsyncMutex;
 
-use super::addresses::Addresses;
-use super::config::Files;
-use super::dial::dial;
-use super::key_file::{Ask, KeyRing};
-use super::known_hosts::KnownFiles;
-use super::link::{Link, SshSession};
+use super::config::Machine;
+use super::connection::Connection;
+use super::dial::Dialler;
+use super::hop::Hop;
+use super::key_file::Ask;
 use super::refusals::Refusals;
-use super::route::{Around, Hop, routes};
+use super::route::{Resolver, Routes};
 use super::route_choice::{Failed, RouteChoices, of_the_network};
 use super::watcher::NO_ANSWER;
 use crate::transport::local::LocalSession;
+use crate::transport::login_options::LoginOptions;
 use crate::transport::session::{BoxFuture, ConnectError, Connector, Session, Target};
 
 /// The settings for SSH connections.
@@ -35,7 +35,7 @@ pub struct SshOptions {
     /// The number of intervals without an answer after which the connection is given up. With 15 s × 3, a dead link is
     /// noticed within 45 s.
     pub keepalive_count: usize,
-    /// Asks for the passphrases of keys; without it, an encrypted key that no agent holds is not used.
+    /// Asks for the passphrases of keys and for one-time codes; without it, an encrypted key that no agent holds is not used.
     pub ask: Option<Ask>,
 }
 
@@ -59,22 +59,23 @@ impl Default for SshOptions {
 ///
 /// Host keys are always checked, and nothing is ever written.
 pub struct SshConnector {
-    options: SshOptions,
-    home: PathBuf,
-    files: OnceLock<Result<Files, String>>,
-    ring: KeyRing,
-    addresses: Addresses,
-    known_hosts: KnownFiles,
+    resolver: Arc<Resolver>,
+    dialler: Dialler,
     jumps: Mutex<HashMap<String, Arc<Shared>>>,
     /// Which routes are down, for targets with several.
     choices: RouteChoices,
     refusals: Mutex<Refusals>,
-    /// The endpoint for each `HostKeyAlias`, and the hosts that showed each host key.
-    aliases: Mutex<HashMap<String, String>>,
-    host_keys: Mutex<HashMap<String, BTreeSet<String>>>,
-    /// The user that runs quorate, looked up once.
-    local_user: OnceLock<String>,
-    warnings: Mutex<BTreeSet<String>>,
+}
+
+/// One step of a route.
+#[derive(Clone, Copy)]
+struct Step<'a> {
+    hop: &'a Hop,
+    via: Option<&'a Arc<dyn Connection>>,
+    /// Stands for the hop's login and the way to it.
+    route: &'a str,
+    /// Whether a login that was refused is tried again.
+    tries_again: bool,
 }
 
 /// The connection to a jump host, and the last failure to make it.
@@ -87,7 +88,7 @@ struct Shared {
 
 #[derive(Default)]
 struct State {
-    link: Option<Arc<Link>>,
+    link: Option<Arc<dyn Connection>>,
     failure: Option<ConnectError>,
 }
 
@@ -96,20 +97,13 @@ impl SshConnector {
     #[must_use]
     pub fn new(options: SshOptions) -> Self {
         let home = options.home.clone().or_else(std::env::home_dir).unwrap_or_else(|| PathBuf::from("/"));
+        let alive = (options.keepalive, options.keepalive_count);
         Self {
-            options,
-            home,
-            files: OnceLock::new(),
-            ring: KeyRing::default(),
-            addresses: Addresses::default(),
-            known_hosts: KnownFiles::default(),
+            resolver: Arc::new(Resolver::new(Machine::new(home), options.config_file, options.known_hosts, alive)),
+            dialler: Dialler::new(options.ask),
             jumps: Mutex::default(),
             choices: RouteChoices::default(),
             refusals: Mutex::default(),
-            aliases: Mutex::default(),
-            host_keys: Mutex::default(),
-            local_user: OnceLock::new(),
-            warnings: Mutex::default(),
         }
     }
 
@@ -118,63 +112,71 @@ impl SshConnector {
     /// # Errors
     /// [`ConnectError::Config`] if something is wrong.
     pub fn check(&self, target: &Target) -> Result<(), ConnectError> {
-        if target.local { Ok(()) } else { self.routes(target).map(drop) }
+        self.check_with(target, &LoginOptions::default())
     }
 
-    /// Returns the ignored directives of ssh_config, and hosts that show the same host key, one per line.
+    /// Checks the route to a target that has options of its own.
+    ///
+    /// # Errors
+    /// [`ConnectError::Config`] if something is wrong.
+    pub fn check_with(&self, target: &Target, login: &LoginOptions) -> Result<(), ConnectError> {
+        if !target.local {
+            self.keep_warnings(self.resolver.routes(target, login)?);
+        }
+        Ok(())
+    }
+
+    /// Ends the waits for logins and for sudo that have never answered, since the run was asked to stop.
+    pub fn stop_waiting(&self) {
+        self.dialler.stopping.send_replace(true);
+    }
+
+    /// Returns the ignored directives of ssh_config, hosts that show the same host key, and those that `ssh` connects to, one per line.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        let mut all: Vec<String> = held(&self.warnings).iter().cloned().collect();
-        for (key, hosts) in held(&self.host_keys).iter().filter(|(_, hosts)| hosts.len() > 1) {
-            let named: Vec<&str> = hosts.iter().take(NAMED).map(String::as_str).collect();
-            let more = hosts.len().saturating_sub(NAMED);
-            let names = if more == 0 { named.join(", ") } else { format!("{} and {more} more", named.join(", ")) };
-            all.push(format!("{names} show the same host key {key}; are they cloned?"));
+        let mut all: Vec<String> = self.dialler.warnings.lock().iter().cloned().collect();
+        for (key, hosts) in self.dialler.host_keys.lock().iter().filter(|(_, hosts)| hosts.len() > 1) {
+            all.push(format!("{} show the same host key {key}; are they cloned?", some_of(hosts)));
+        }
+        for (reason, hosts) in self.dialler.by_ssh.lock().iter() {
+            all.push(format!("{}: reached with this machine's ssh, which is slower, for {reason}", some_of(hosts)));
         }
         all.sort();
         all
     }
 
-    fn routes(&self, target: &Target) -> Result<Vec<Vec<Hop>>, ConnectError> {
-        let fault = |detail: &str| ConnectError::Config { host: target.name.clone(), detail: detail.to_owned() };
-        let read = || Files::read(self.options.config_file.as_deref(), &self.home);
-        let files = self.files.get_or_init(read).as_ref().map_err(|e| fault(e))?;
-        let local_user = self.local_user.get_or_init(local_user);
-        let around = Around {
-            files,
-            home: &self.home,
-            local_user,
-            known_hosts: &self.options.known_hosts,
-            alive: (self.options.keepalive, self.options.keepalive_count),
-        };
-        let (routes, warnings) = routes(&around, target)?;
-        held(&self.warnings).extend(warnings);
-        for hop in routes.iter().flatten() {
-            let Some(alias) = &hop.alias else { continue };
-            let endpoint = format!("{}:{}", hop.host, hop.port);
-            let first = held(&self.aliases).entry(alias.clone()).or_insert_with(|| endpoint.clone()).clone();
-            if first != endpoint {
-                return Err(fault(&format!(
-                    "HostKeyAlias {alias} stands for {first} and for {endpoint}: two hosts with one identity"
-                )));
-            }
-        }
-        Ok(routes)
+    fn keep_warnings(&self, routes: Routes) -> Vec<Vec<Hop>> {
+        self.dialler.warnings.lock().extend(routes.warnings);
+        routes.all
     }
 
-    async fn open(&self, target: &Target) -> Result<Arc<dyn Session>, ConnectError> {
-        if target.local {
-            return Ok(Arc::new(LocalSession::new(&target.name)));
+    /// Returns the routes to a target. ssh_config may run commands and look up names for it.
+    async fn routes(&self, target: &Target, login: &LoginOptions) -> Result<Vec<Vec<Hop>>, ConnectError> {
+        if !self.resolver.is_slow() {
+            return Ok(self.keep_warnings(self.resolver.routes(target, login)?));
         }
-        let routes = self.routes(target)?;
+        let (resolver, own_target, own_login) = (Arc::clone(&self.resolver), target.clone(), login.clone());
+        let resolved = tokio::task::spawn_blocking(move || resolver.routes(&own_target, &own_login)).await;
+        let ended = |error: tokio::task::JoinError| ConnectError::Config {
+            host: target.name.clone(),
+            detail: error.to_string(),
+        };
+        Ok(self.keep_warnings(resolved.map_err(ended)??))
+    }
+
+    async fn open(&self, target: &Target, login: &LoginOptions) -> Result<Arc<dyn Session>, ConnectError> {
+        if target.local {
+            return Ok(Arc::new(LocalSession::new(&target.name).waiting(self.dialler.wait(), target.connect_timeout)));
+        }
+        let routes = self.routes(target, login).await?;
         let several = routes.len() > 1;
         let mut attempt = self.choices.attempt(&routes);
         let mut left: VecDeque<(usize, &[Hop])> = attempt.order().collect();
         while let Some((number, hops)) = left.pop_front() {
-            let error = match self.along(target, hops, several).await {
+            let error = match self.along(target, hops, several, login.tries_again).await {
                 Ok(link) => {
                     let route = several.then(|| attempt.note_success(number));
-                    return Ok(Arc::new(SshSession::new(Arc::new(link), route)));
+                    return Ok(link.session(route));
                 }
                 Err(Failed::Target(error)) => return Err(error),
                 Err(Failed::Jump(error)) if !several => return Err(error),
@@ -193,25 +195,39 @@ impl SshConnector {
     }
 
     /// Follows one route to its end. If there are `others`, it checks that the jump host is alive before it reports the target as silent.
-    async fn along(&self, target: &Target, hops: &[Hop], others: bool) -> Result<Link, Failed> {
+    async fn along(
+        &self,
+        target: &Target,
+        hops: &[Hop],
+        others: bool,
+        tries_again: bool,
+    ) -> Result<Arc<dyn Connection>, Failed> {
         let Some((last, jumps)) = hops.split_last() else {
             let (host, detail) = (target.name.clone(), "no hop".to_owned());
             return Err(Failed::Target(ConnectError::Config { host, detail }));
         };
-        let mut via: Option<Arc<Link>> = None;
+        let mut via: Option<Arc<dyn Connection>> = None;
         let mut route = String::new();
-        for jump in jumps {
-            route = format!("{route}{}>", jump.endpoint());
+        for (jump, next) in jumps.iter().zip(hops.iter().skip(1)) {
+            route = format!("{route}{}>", jump.login());
             if others && let Some(silent) = self.drop_if_silent(&route).await {
                 return Err(Failed::Silent(silent));
             }
-            via = Some(self.jump(jump, via.as_ref(), &route).await.map_err(Failed::Jump)?);
+            let step = Step { hop: jump, via: via.as_ref(), route: &route, tries_again };
+            // A command on the jump host takes one of the few sessions of its connection, so that one is not shared.
+            let jumped = if next.relay.is_some() { self.dial_in_turn(step).await } else { self.jump(step).await };
+            via = match jumped {
+                Ok(jump) => Some(jump),
+                // A connection that the operator has opened to the target needs no login at its jump hosts.
+                Err(error) => return self.dialler.borrow(last).await.ok_or(Failed::Jump(error)),
+            };
         }
-        let dialled = self.dial(last, via.as_ref(), &format!("{route}{}", last.endpoint())).await;
+        let route = format!("{route}{}", last.login());
+        let dialled = self.dial(Step { hop: last, via: via.as_ref(), route: &route, tries_again }).await;
         match (dialled, via) {
             (Err(error), Some(via)) if others && of_the_network(&error) && !via.answers().await => {
                 let detail = format!("its connection is lost: {}", via.why(&"no answer"));
-                Err(Failed::Jump(ConnectError::Unreachable { host: via.label.clone(), via: None, detail }))
+                Err(Failed::Jump(ConnectError::Unreachable { host: via.label().to_owned(), via: None, detail }))
             }
             (dialled, _) => dialled.map_err(Failed::Target),
         }
@@ -219,7 +235,7 @@ impl SshConnector {
 
     /// Drops a jump host's connection that no longer carries data; callers that still wait for an answer over it continue to wait.
     async fn drop_if_silent(&self, route: &str) -> Option<ConnectError> {
-        let shared = held(&self.jumps).get(route).cloned()?;
+        let shared = self.jumps.lock().get(route).cloned()?;
         // If the lock is taken, the connection is being made right now.
         let link = shared.state.try_lock().ok()?.link.clone()?;
         if !link.fell_silent().await {
@@ -230,13 +246,13 @@ impl SshConnector {
             state.link = None;
         }
         let detail = format!("its connection is lost: {NO_ANSWER}");
-        Some(ConnectError::Unreachable { host: link.label.clone(), via: None, detail })
+        Some(ConnectError::Unreachable { host: link.label().to_owned(), via: None, detail })
     }
 
     /// Returns the shared connection to a jump host; the first caller makes it, while the others wait.
-    async fn jump(&self, hop: &Hop, via: Option<&Arc<Link>>, route: &str) -> Result<Arc<Link>, ConnectError> {
+    async fn jump(&self, step: Step<'_>) -> Result<Arc<dyn Connection>, ConnectError> {
         use std::sync::atomic::Ordering::SeqCst;
-        let shared = Arc::clone(held(&self.jumps).entry(route.to_owned()).or_default());
+        let shared = self.shared(step.route);
         let attempts = shared.attempts.load(SeqCst);
         let mut state = shared.state.lock().await;
         if let Some(link) = state.link.as_ref().filter(|l| l.alive()) {
@@ -245,11 +261,10 @@ impl SshConnector {
         if let Some(failure) = state.failure.as_ref().filter(|_| shared.attempts.load(SeqCst) != attempts) {
             return Err(failure.clone());
         }
-        let dialled = self.dial(hop, via, route).await;
+        let dialled = self.dial(step).await;
         shared.attempts.fetch_add(1, SeqCst);
         match dialled {
             Ok(link) => {
-                let link = Arc::new(link);
                 *state = State { link: Some(Arc::clone(&link)), failure: None };
                 Ok(link)
             }
@@ -260,52 +275,61 @@ impl SshConnector {
         }
     }
 
-    async fn dial(&self, hop: &Hop, via: Option<&Arc<Link>>, route: &str) -> Result<Link, ConnectError> {
-        if let Some(refusal) = held(&self.refusals).of(route, Instant::now()) {
-            return Err(refusal);
-        }
-        match dial(hop, via, &self.ring, &self.addresses, &self.known_hosts, self.options.ask.as_ref()).await {
-            Ok(link) => {
-                self.remember(hop, &link);
-                held(&self.refusals).note_success(route, hop.password.is_some());
-                Ok(link)
-            }
-            Err(error) => Err(held(&self.refusals).note_failure(route, error, Instant::now())),
-        }
+    fn shared(&self, route: &str) -> Arc<Shared> {
+        Arc::clone(self.jumps.lock().entry(route.to_owned()).or_default())
     }
 
-    /// Records the host key, and warns about cloned machines that share one: whoever breaks into one of them can pose
-    /// as the other.
-    fn remember(&self, hop: &Hop, link: &Link) {
-        let Some(key) = link.seen.host_key.get() else { return };
-        let endpoint = format!("{}:{}", hop.host, hop.port);
-        held(&self.host_keys).entry(key.clone()).or_default().insert(endpoint);
+    /// Makes a connection of its own to a jump host. Callers take turns, since sshd drops logins if many come at once (`MaxStartups`).
+    async fn dial_in_turn(&self, step: Step<'_>) -> Result<Arc<dyn Connection>, ConnectError> {
+        use std::sync::atomic::Ordering::SeqCst;
+        let shared = self.shared(&format!("{} alone", step.route));
+        let failures = shared.attempts.load(SeqCst);
+        let mut state = shared.state.lock().await;
+        if let Some(failure) = state.failure.as_ref().filter(|_| shared.attempts.load(SeqCst) != failures) {
+            return Err(failure.clone());
+        }
+        let dialled = self.dial(step).await;
+        state.failure = dialled.as_ref().err().cloned();
+        shared.attempts.fetch_add(u64::from(dialled.is_err()), SeqCst);
+        dialled
+    }
+
+    async fn dial(&self, Step { hop, via, route, tries_again }: Step<'_>) -> Result<Arc<dyn Connection>, ConnectError> {
+        if tries_again {
+            self.refusals.lock().allow_retry(route, hop.password.is_some(), Instant::now());
+        }
+        if let Some(refusal) = self.refusals.lock().of(route, Instant::now()) {
+            return Err(refusal);
+        }
+        match self.dialler.dial(hop, via, route).await {
+            Ok(link) => {
+                self.refusals.lock().note_success(route, hop.password.is_some());
+                Ok(link)
+            }
+            Err(error) => Err(self.refusals.lock().note_failure(route, error, Instant::now())),
+        }
     }
 }
 
 impl Connector for SshConnector {
     fn connect<'a>(&'a self, target: &'a Target) -> BoxFuture<'a, Result<Arc<dyn Session>, ConnectError>> {
-        Box::pin(self.open(target))
+        Box::pin(async move { self.open(target, &LoginOptions::default()).await })
+    }
+
+    fn connect_with<'a>(
+        &'a self,
+        target: &'a Target,
+        login: &'a LoginOptions,
+    ) -> BoxFuture<'a, Result<Arc<dyn Session>, ConnectError>> {
+        Box::pin(self.open(target, login))
     }
 }
 
-/// Locks a mutex even if it is poisoned; it never holds a half-done change here, since every change is one insertion.
-fn held<T>(lock: &Mutex<T>) -> parking_lot::MutexGuard<'_, T> {
-    lock.lock()
-}
-
-/// Returns the name of the user that runs quorate: from /etc/passwd, as `ssh` does, else from the environment (LDAP,
-/// containers).
-fn local_user() -> String {
-    let uid = rustix::process::geteuid().as_raw().to_string();
-    let passwd = std::fs::read_to_string(Path::new("/etc/passwd")).unwrap_or_default();
-    let named = passwd.lines().find_map(|line| {
-        let mut fields = line.split(':');
-        let name = fields.next()?;
-        (fields.nth(1)? == uid).then(|| name.to_owned())
-    });
-    named
-        .or_else(|| std::env::var("USER").ok())
-        .or_else(|| std::env::var("LOGNAME").ok())
-        .unwrap_or_else(|| "root".to_owned())
+/// Returns the first few names, and the number of the others.
+fn some_of(hosts: &BTreeSet<String>) -> String {
+    let named = hosts.iter().take(NAMED).map(String::as_str).collect::<Vec<_>>().join(", ");
+    match hosts.len().saturating_sub(NAMED) {
+        0 => named,
+        more => format!("{named} and {more} more"),
+    }
 }

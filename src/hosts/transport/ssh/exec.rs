@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use russh::{ChannelMsg, Sig};
 use tokio::sync::mpsc;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
+use super::connection::Connection as _;
 use super::link::{Link, Running};
 use crate::transport::dialogue::{Cue, Dialogue};
 use crate::transport::feed::{Sink, feed};
@@ -43,11 +44,16 @@ async fn run(link: &Arc<Link>, exec: Exec) -> Result<Output, ExecError> {
         status: None,
         refused: false,
         whole: false,
+        began: Instant::now(),
     };
-    tokio::pin!(feeding);
+    let sudo_is_late = link.sudo_is_late();
+    tokio::pin!(feeding, sudo_is_late);
     let mut fed = false;
     loop {
         tokio::select! {
+            waited = &mut sudo_is_late, if draining.dialogue.is_open() => {
+                return Err(ExecError::Deadline { host: link.label.clone(), deadline: waited });
+            }
             message = running.read.wait() => match message {
                 Some(message) => draining.take(&mut running, message).await?,
                 None => break,
@@ -98,6 +104,7 @@ struct Draining<'a> {
     refused: bool,
     /// Whether the host has announced that no more output follows.
     whole: bool,
+    began: Instant,
 }
 
 impl Draining<'_> {
@@ -114,6 +121,9 @@ impl Draining<'_> {
                 self.stderr.push(&own).await.map_err(|e| self.local(&e))?;
                 let refused = |_| ExecError::BecomeRefused { host: self.link.label.clone() };
                 for cue in cues.map_err(refused)? {
+                    if matches!(cue, Cue::Ready) {
+                        self.link.sudo.note_answer(self.began.elapsed());
+                    }
                     // A feeder that has finished does not need the cue.
                     drop(self.cues.send(cue));
                 }

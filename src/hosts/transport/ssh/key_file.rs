@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use russh::keys::ssh_key::{Certificate, PrivateKey, PublicKey};
-use russh::keys::{Error, decode_secret_key, load_openssh_certificate};
+use russh::keys::{Error, decode_secret_key};
 use secrecy::{ExposeSecret as _, SecretString};
 use tokio::sync::Mutex;
 use zeroize::Zeroizing;
@@ -115,15 +115,15 @@ impl KeyFile {
         Self { path: path.to_owned(), public: Some(public), private: None, names_one: true, text }
     }
 
-    /// Returns the certificate next to the key, where `ssh` looks for it too, and those in ssh_config that belong to
-    /// this key.
-    pub(super) fn certificates(&self, named: &[PathBuf]) -> Vec<Certificate> {
-        let Some(public) = &self.public else { return Vec::new() };
-        let mut paths = named.to_vec();
-        paths.push(beside(&self.path, "-cert.pub"));
-        let read = paths.iter().filter_map(|p| load_openssh_certificate(p).ok());
-        read.filter(|c| c.public_key() == public.key_data()).collect()
+    /// Whether the private key is on a FIDO device.
+    pub(super) fn needs_device(&self) -> bool {
+        self.public.as_ref().is_some_and(|key| key.algorithm().as_str().starts_with("sk-"))
     }
+}
+
+/// Returns the certificate in the file with this suffix, if it has one.
+pub(super) fn certificate_beside(path: &Path, suffix: &str) -> Option<Certificate> {
+    Certificate::from_openssh(text(&beside(path, suffix)).ok()?.0.trim()).ok()
 }
 
 /// Returns the path with this suffix added to the file name.
@@ -133,9 +133,16 @@ fn beside(path: &Path, suffix: &str) -> PathBuf {
     PathBuf::from(name)
 }
 
-/// Decrypted keys, so that the operator enters each passphrase only once.
+/// What the operator has entered, so that each passphrase, and each password of a jump host, is asked for only once.
 #[derive(Default)]
-pub(super) struct KeyRing(Mutex<HashMap<PathBuf, Result<Arc<PrivateKey>, String>>>);
+pub(super) struct KeyRing(Mutex<Entered>);
+
+#[derive(Default)]
+struct Entered {
+    keys: HashMap<PathBuf, Result<Arc<PrivateKey>, String>>,
+    /// The passwords by their logins.
+    passwords: HashMap<String, Option<SecretString>>,
+}
 
 impl KeyRing {
     /// Decrypts a key; other callers that want the same key wait, and get the same result.
@@ -143,31 +150,53 @@ impl KeyRing {
     /// # Errors
     /// If there is no terminal, no answer, or a wrong passphrase.
     pub(super) async fn unlock(&self, key: &KeyFile, ask: Option<&Ask>) -> Result<Arc<PrivateKey>, String> {
+        if let Some(private) = &key.private {
+            return Ok(Arc::clone(private));
+        }
         let mut ring = self.0.lock().await;
-        if let Some(known) = ring.get(&key.path) {
+        if let Some(known) = ring.keys.get(&key.path) {
             return known.clone();
         }
         let unlocked = unlock(key, ask).await;
-        ring.insert(key.path.clone(), unlocked.clone());
+        ring.keys.insert(key.path.clone(), unlocked.clone());
         unlocked
     }
+
+    /// Asks the operator a question of a host, after any other question is answered; returns nothing without a terminal.
+    pub(super) async fn ask(&self, ask: Option<&Ask>, question: String) -> Option<SecretString> {
+        let _turn = self.0.lock().await;
+        typed(ask?, question).await
+    }
+
+    /// Returns the password of a login, for which the operator is asked once.
+    pub(super) async fn password(&self, ask: Option<&Ask>, login: String) -> Option<SecretString> {
+        let mut ring = self.0.lock().await;
+        if !ring.passwords.contains_key(&login) {
+            let password = typed(ask?, format!("Password for {login}: ")).await;
+            ring.passwords.insert(login.clone(), password);
+        }
+        ring.passwords.get(&login)?.clone()
+    }
+}
+
+/// Asks the operator, who takes time, on a thread that may block.
+async fn typed(ask: &Ask, question: String) -> Option<SecretString> {
+    let ask = Arc::clone(ask);
+    tokio::task::spawn_blocking(move || ask(&question)).await.ok()?
 }
 
 /// Asks for the passphrase once: a wrong one is reported, and there is no second question.
 async fn unlock(key: &KeyFile, ask: Option<&Ask>) -> Result<Arc<PrivateKey>, String> {
     let path = key.path.display();
-    let Some(ask) = ask.cloned() else {
+    let Some(ask) = ask else {
         return Err(format!(
             "{path} is encrypted, and there is no terminal to ask for its passphrase (load it into an agent)"
         ));
     };
-    let question = format!("Passphrase for {path}: ");
-    // The operator and the key derivation both take time, which must not block the runtime's own threads.
-    let answer: Option<SecretString> =
-        tokio::task::spawn_blocking(move || ask(&question)).await.map_err(|e| e.to_string())?;
-    let Some(passphrase) = answer else {
-        return Err(format!("{path} is encrypted, and no passphrase was given"));
+    let Some(passphrase) = typed(ask, format!("Passphrase for {path}: ")).await else {
+        return Err(format!("{path} is encrypted, and no passphrase was given (load it into an agent with ssh-add)"));
     };
+    // The key derivation takes time, which must not block the runtime's own threads.
     let text = Arc::clone(&key.text);
     let decoded = tokio::task::spawn_blocking(move || decode_secret_key(&text, Some(passphrase.expose_secret()))).await;
     match decoded.map_err(|e| e.to_string())? {

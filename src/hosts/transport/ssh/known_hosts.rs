@@ -1,7 +1,7 @@
 //! Reads known_hosts strictly: finds the lines for a host, and decides whether its key is trusted. Nothing is ever written.
 //!
-//! Format: sshd(8), SSH_KNOWN_HOSTS FILE FORMAT, OpenSSH 9.9 (read 2026-11-23). quorate is stricter in two ways: an entry for `host` does not count
-//! for `[host]:2222`, and a bare `*` trusts no host unless it names an authority or revokes.
+//! Format: sshd(8), SSH_KNOWN_HOSTS FILE FORMAT, OpenSSH 9.9 (read 2026-11-23). quorate is stricter in one way: a bare `*` trusts no host
+//! unless it names an authority or revokes.
 
 mod files;
 
@@ -18,6 +18,7 @@ use russh::keys::ssh_key::{Algorithm, Certificate, Fingerprint, HashAlg, PublicK
 use sha1::Sha1;
 use wildmatch::WildMatch;
 
+use super::algorithms::Algorithms;
 use files::Indexed;
 pub(super) use files::KnownFiles;
 
@@ -56,6 +57,8 @@ pub(crate) struct Known {
     /// The files that were read, and whether one is missing.
     files: Vec<String>,
     entries: Vec<Entry>,
+    /// The keys of the name without its port, which count if the name with its port has none (`check_host_key` of OpenSSH).
+    portless: Vec<Entry>,
     /// Lines that would match but are ignored.
     notes: Vec<String>,
     /// A file that exists but can't be read: it could contain revocations, so no key is trusted.
@@ -72,8 +75,22 @@ impl Known {
     pub(super) fn read(files: &[PathBuf], host: &str, alias: Option<&str>, port: u16, read: &KnownFiles) -> Self {
         let principal = alias.unwrap_or(host).to_ascii_lowercase();
         let name = if alias.is_some() || port == 22 { principal.clone() } else { format!("[{principal}]:{port}") };
+        let mut known = Self::named(name, principal.clone(), files, read);
+        if known.name != principal {
+            let entries = Self::named(principal.clone(), principal, files, read).entries;
+            let (keys, marked): (Vec<_>, Vec<_>) = entries.into_iter().partition(|e| e.marker == Marker::Trusted);
+            known.entries.extend(marked);
+            if known.of(Marker::Trusted).next().is_none() {
+                known.portless = keys;
+            }
+        }
+        known
+    }
+
+    fn named(name: String, principal: String, files: &[PathBuf], read: &KnownFiles) -> Self {
+        let (entries, portless) = (Vec::new(), Vec::new());
         let mut known =
-            Self { name, principal, files: Vec::new(), entries: Vec::new(), notes: Vec::new(), unreadable: None };
+            Self { name, principal, files: Vec::new(), entries, portless, notes: Vec::new(), unreadable: None };
         for path in files {
             let mut shown = path.display().to_string();
             match read.get(path) {
@@ -111,7 +128,7 @@ impl Known {
     ///
     /// Because the known ones come first, a host with several keys shows the one that quorate can check, as with OpenSSH (`order_hostkeyalgs`).
     pub(crate) fn preference(&self, all: &[Algorithm]) -> (Vec<Algorithm>, bool) {
-        let known = |a: &Algorithm| self.of(Marker::Trusted).any(|e| same_family(&e.key.algorithm(), a));
+        let known = |a: &Algorithm| self.trusted().any(|e| same_family(&e.key.algorithm(), a));
         let (mut first, rest): (Vec<_>, Vec<_>) = all.iter().cloned().partition(known);
         first.extend(rest);
         (first, self.of(Marker::Authority).next().is_some())
@@ -119,6 +136,22 @@ impl Known {
 
     fn of(&self, marker: Marker) -> impl Iterator<Item = &Entry> {
         self.entries.iter().filter(move |e| e.marker == marker)
+    }
+
+    fn trusted(&self) -> impl Iterator<Item = &Entry> {
+        self.of(Marker::Trusted).chain(&self.portless)
+    }
+
+    /// Checks the key against the lines for the host's address, which need not have any (`CheckHostIP`).
+    ///
+    /// # Errors
+    /// Like [`Known::check_key`].
+    pub(crate) fn check_address(&self, key: &KeyData) -> Result<(), String> {
+        let is_revoked = self.of(Marker::Revoked).any(|e| e.key == *key);
+        if !is_revoked && self.of(Marker::Trusted).next().is_none() {
+            return Ok(());
+        }
+        self.check_key(key).map_err(|why| format!("CheckHostIP: {why}"))
     }
 
     /// Checks that this key belongs to the host, according to the files.
@@ -135,17 +168,17 @@ impl Known {
                 entry.line
             ));
         }
-        if self.of(Marker::Trusted).any(|e| e.key == *key) {
+        if self.trusted().any(|e| e.key == *key) {
             return Ok(());
         }
         Err(self.refusal(key))
     }
 
-    /// Checks that an authority in the files has signed this certificate for the host.
+    /// Checks that an authority in the files has signed this certificate for the host, or that its key is known by itself.
     ///
     /// # Errors
     /// Like [`Known::check_key`].
-    pub(crate) fn check_certificate(&self, certificate: &Certificate) -> Result<(), String> {
+    pub(super) fn check_certificate(&self, certificate: &Certificate, algorithms: &Algorithms) -> Result<(), String> {
         let (key, signer) = (certificate.public_key(), certificate.signature_key());
         self.readable(key)?;
         if let Some(revoked) = self.of(Marker::Revoked).find(|e| e.key == *key || e.key == *signer) {
@@ -166,28 +199,39 @@ impl Known {
                 )
             });
         };
-        let fault = |what: String| {
-            format!("the host certificate {:?} of authority {authority} is refused: {what}", certificate.key_id())
-        };
+        self.check_validity(certificate, algorithms).or_else(|why| {
+            let id = certificate.key_id();
+            self.check_key(key)
+                .map_err(|_| format!("the host certificate {id:?} of authority {authority} is refused: {why}"))
+        })
+    }
+
+    /// Checks a certificate of a known authority.
+    fn check_validity(&self, certificate: &Certificate, algorithms: &Algorithms) -> Result<(), String> {
+        let (signer, algorithm) = (certificate.signature_key(), certificate.signature().algorithm());
+        if !algorithms.allows_authority(&algorithm) {
+            let weak = if algorithm == (Algorithm::Rsa { hash: None }) { " (SHA-1)" } else { "" };
+            return Err(format!("it is signed with {algorithm}{weak}, which CASignatureAlgorithms does not allow"));
+        }
         if certificate.cert_type() != CertType::Host {
-            return Err(fault("it is a user certificate".to_owned()));
+            return Err("it is a user certificate".to_owned());
         }
         if !self.vouched(certificate.valid_principals()) {
-            return Err(fault(format!("it is for {:?}, not for {:?}", certificate.valid_principals(), self.principal)));
+            return Err(format!("it is for {:?}, not for {:?}", certificate.valid_principals(), self.principal));
         }
         if certificate.critical_options().iter().next().is_some() {
-            return Err(fault("it has critical options, which are not defined for host certificates".to_owned()));
+            return Err("it has critical options, which are not defined for host certificates".to_owned());
         }
         let now = jiff::Timestamp::now().as_second();
         let time =
             |second: u64| i64::try_from(second).ok().and_then(|second| jiff::Timestamp::from_second(second).ok());
         if let Some(from) = time(certificate.valid_after()).filter(|from| from.as_second() > now) {
-            return Err(fault(format!("it is not valid before {from}, by this machine's clock")));
+            return Err(format!("it is not valid before {from}, by this machine's clock"));
         }
         if let Some(until) = time(certificate.valid_before()).filter(|until| until.as_second() <= now) {
-            return Err(fault(format!("it expired at {until}; have the authority sign the host's key again")));
+            return Err(format!("it expired at {until}; have the authority sign the host's key again"));
         }
-        certificate.validate(&[Fingerprint::new(HashAlg::Sha256, signer)]).map_err(|e| fault(e.to_string()))
+        certificate.validate(&[Fingerprint::new(HashAlg::Sha256, signer)]).map_err(|e| e.to_string())
     }
 
     /// Whether the certificate names this host. It may use a pattern (sshkey_cert_check_host of OpenSSH); without any names it is valid for no host.
@@ -214,6 +258,9 @@ impl Known {
         } else {
             format!("unknown host key {shown}: no line for {} in {}", self.name, self.files.join(", "))
         };
+        if let Some(entry) = self.portless.first() {
+            text.push_str(&format!("\n  without its port, the host is known by another key: {entry}"));
+        }
         for note in &self.notes {
             text.push_str("\n  ");
             text.push_str(note);

@@ -8,15 +8,17 @@ use russh::{Channel, ChannelOpenFailure, ChannelReadHalf, ChannelStream, Channel
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
+use super::connection::{Closed, Connection};
+use super::hop::Hop;
 use super::leash::{Carried, Leash};
-use super::route::Hop;
 use super::watcher::{NO_ANSWER, Seen, Watcher};
 use crate::transport::resident::Residents;
 use crate::transport::session::{BoxFuture, ByteStream, Exec, ExecError, Output, Route, Session};
+use crate::transport::wait::{SUDO_LIMIT, Wait};
 
 /// The maximum number of parallel commands on one connection. `MaxSessions` is 10 by default (sshd_config(5)); two are left for other users of the
 /// same login.
-const COMMANDS: usize = 8;
+pub(super) const COMMANDS: usize = 8;
 
 /// The time limit for closing a connection.
 const GOODBYE: Duration = Duration::from_secs(5);
@@ -37,17 +39,66 @@ pub(super) struct Link {
     /// The time limit for opening a tunnel.
     pub(super) timeout: Duration,
     /// The connection to the jump host that carries this one.
-    pub(super) via: Option<Arc<Link>>,
+    pub(super) via: Option<Arc<dyn Connection>>,
+    /// The wait for sudo.
+    pub(super) sudo: Wait,
+    /// Whether commands may use the agent.
+    forwards_agent: bool,
+    /// The variables that each command gets, as far as sshd accepts them.
+    environment: Vec<(String, String)>,
     /// Ends the connection when the link is dropped.
     _leash: Leash,
 }
 
-/// Why a tunnel was not opened.
-pub(super) enum Closed {
-    /// The host is reachable, but the other end is not.
-    Refused(String),
-    /// The host is not reachable.
-    Lost(String),
+impl Connection for Link {
+    fn label(&self) -> &str {
+        &self.label
+    }
+
+    fn alive(&self) -> bool {
+        !self.handle.is_closed() && self.via.as_ref().is_none_or(|v| v.alive())
+    }
+
+    /// Without this request, a connection that died silently is only detected after its keepalives have run out, three quarters of a minute later.
+    fn answers(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async {
+            // The same request as ssh(1) sends (clientloop.c). sshd replies "no such request", which is an answer.
+            let asked = self.handle.send_global_request("keepalive@openssh.com", &[], true);
+            let said = timeout(self.timeout.min(ANSWER), asked).await;
+            self.alive() && matches!(said, Ok(Ok(_) | Err(russh::Error::RequestDenied)))
+        })
+    }
+
+    fn fell_silent(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async {
+            if self.alive() {
+                return !self.answers().await && self.seen.lost.get().is_none_or(|why| why == NO_ANSWER);
+            }
+            self.seen.lost.get().is_some_and(|why| why == NO_ANSWER)
+        })
+    }
+
+    fn why(&self, error: &dyn std::fmt::Display) -> String {
+        match (self.seen.lost.get(), &self.via) {
+            (Some(text), _) => text.clone(),
+            (None, Some(via)) if !via.alive() => format!("the jump host {} is lost: {}", via.label(), via.why(error)),
+            (None, _) => error.to_string(),
+        }
+    }
+
+    fn carry(self: Arc<Self>, next: &Hop) -> BoxFuture<'_, Result<Box<dyn ByteStream>, Closed>> {
+        Box::pin(async move {
+            let stream = match &next.relay {
+                None => self.forward(&next.host, next.port).await?,
+                Some(command) => self.relay(command).await.map_err(|error| Closed::Lost(self.why(&error)))?,
+            };
+            Ok(Box::new(stream) as Box<dyn ByteStream>)
+        })
+    }
+
+    fn session(self: Arc<Self>, route: Option<Route>) -> Arc<dyn Session> {
+        Arc::new(SshSession { link: self, route })
+    }
 }
 
 impl Link {
@@ -56,51 +107,43 @@ impl Link {
         handle: Handle<Watcher>,
         leash: Leash,
         seen: Arc<Seen>,
-        via: Option<Arc<Self>>,
+        via: Option<Arc<dyn Connection>>,
+        sudo: Wait,
     ) -> Self {
-        let (label, timeout) = (hop.label.clone(), hop.timeout);
         Self {
-            label,
+            label: hop.label.clone(),
             user: hop.user.clone(),
             handle,
             seen,
             commands: Semaphore::new(COMMANDS),
             residents: Arc::default(),
-            timeout,
+            timeout: hop.timeout,
             via,
+            sudo,
+            forwards_agent: hop.forwarded_agent.is_some(),
+            environment: hop.environment.clone(),
             _leash: leash,
         }
     }
 
-    /// Whether the connection can still carry data.
-    pub(super) fn alive(&self) -> bool {
-        !self.handle.is_closed() && self.via.as_ref().is_none_or(|v| v.alive())
-    }
-
-    /// Whether the host answers a request. Without it, a connection that died silently is only detected after its keepalives have run out, three
-    /// quarters of a minute later.
-    pub(super) async fn answers(&self) -> bool {
-        // The same request as ssh(1) sends (clientloop.c). sshd replies "no such request", which is an answer.
-        let asked = self.handle.send_global_request("keepalive@openssh.com", &[], true);
-        let said = timeout(self.timeout.min(ANSWER), asked).await;
-        self.alive() && matches!(said, Ok(Ok(_) | Err(russh::Error::RequestDenied)))
-    }
-
-    /// Whether the connection died silently: connecting to that host now would most likely wait for a whole timeout.
-    pub(super) async fn fell_silent(&self) -> bool {
-        if self.alive() {
-            return !self.answers().await && self.seen.lost.get().is_none_or(|why| why == NO_ANSWER);
+    /// Ends when sudo has had its time, and returns how long that was. A connection that is silent as a whole is left to the keepalives.
+    pub(super) async fn sudo_is_late(&self) -> Duration {
+        let mut was_answering = true;
+        loop {
+            let waited = self.sudo.over(SUDO_LIMIT.max(self.timeout)).await;
+            let is_answering = self.answers().await;
+            if was_answering && is_answering {
+                return waited;
+            }
+            was_answering = is_answering;
         }
-        self.seen.lost.get().is_some_and(|why| why == NO_ANSWER)
     }
 
-    /// Returns the reason why the connection ended, if it is known.
-    pub(super) fn why(&self, error: &dyn std::fmt::Display) -> String {
-        match (self.seen.lost.get(), &self.via) {
-            (Some(text), _) => text.clone(),
-            (None, Some(via)) if !via.alive() => format!("the jump host {} is lost: {}", via.label, via.why(error)),
-            (None, _) => error.to_string(),
-        }
+    /// Runs a command whose input and output carry another connection.
+    async fn relay(&self, command: &str) -> Result<ChannelStream<Msg>, russh::Error> {
+        let channel = self.handle.channel_open_session().await?;
+        channel.exec(false, command).await?;
+        Ok(channel.into_stream())
     }
 
     pub(super) fn lost(&self, error: &dyn std::fmt::Display, started: bool) -> ExecError {
@@ -133,7 +176,14 @@ impl Link {
         let link = Arc::clone(self);
         let opening = tokio::spawn(async move {
             let (read, write) = link.handle.channel_open_session().await?.split();
-            Ok::<_, russh::Error>(Running { read, write: Arc::new(write), ended: false })
+            let running = Running { read, write: Arc::new(write), ended: false };
+            if link.forwards_agent {
+                running.write.agent_forward(false).await?;
+            }
+            for (name, value) in &link.environment {
+                running.write.set_env(false, name, value).await?;
+            }
+            Ok::<_, russh::Error>(running)
         });
         opening.await.map_err(|_| russh::Error::Disconnect)?
     }
@@ -177,15 +227,9 @@ impl Drop for Running {
 }
 
 /// A session with the host at the end of a route.
-pub(super) struct SshSession {
+struct SshSession {
     link: Arc<Link>,
     route: Option<Route>,
-}
-
-impl SshSession {
-    pub(super) const fn new(link: Arc<Link>, route: Option<Route>) -> Self {
-        Self { link, route }
-    }
 }
 
 impl Session for SshSession {

@@ -2,10 +2,13 @@
 
 mod addresses;
 mod agent;
+mod algorithms;
 mod config;
+mod connection;
 mod connector;
 mod dial;
 mod exec;
+mod hop;
 mod jump;
 mod key_file;
 mod known_hosts;
@@ -14,10 +17,14 @@ mod link;
 mod login;
 mod names;
 pub mod options;
+mod process;
+mod questions;
 mod quick_ack;
+mod reach;
 mod refusals;
 mod route;
 mod route_choice;
+mod system;
 mod watcher;
 
 pub use connector::{SshConnector, SshOptions};

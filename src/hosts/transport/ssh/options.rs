@@ -1,12 +1,31 @@
 //! Parses options of ssh(1): in `ansible_ssh_common_args`, and in a `ProxyCommand` that is itself an `ssh`.
 
-use super::config::{Treatment, directive};
+use super::config::{Directive, HostConfig, Machine, Origin, Treatment, directive, words};
 
 /// Options without a value that change neither the host that quorate connects to, nor the keys it trusts, nor the
 /// login.
-const HARMLESS_FLAGS: &str = "aACkKnqTtvxXyY";
-/// Harmless options with a value: the log file, the escape character, how `ssh` shares its connections.
-const HARMLESS_WITH_VALUE: &str = "eES";
+const HARMLESS_FLAGS: &str = "CgkMnqTtvxXyY";
+/// Harmless options with a value: the escape character and the log file.
+const HARMLESS_WITH_VALUE: &str = "eE";
+/// The directives that quorate obeys, though a connection can do without them.
+const DISPENSABLE: &[&str] = &[
+    "checkhostip",
+    "controlpath",
+    "forwardagent",
+    "gssapiauthentication",
+    "gssapikeyexchange",
+    "hostbasedauthentication",
+    "numberofpasswordprompts",
+    "preferredauthentications",
+    "requiredrsasize",
+    "serveralivecountmax",
+    "serveraliveinterval",
+    "tag",
+];
+/// The keyword of `-F`, which has no directive.
+pub(super) const CONFIG_FILE: &str = "configfile";
+/// The characters that make a `ProxyCommand` a matter for the shell, unless they are in quotes.
+const OF_THE_SHELL: &str = ";|&<>()";
 /// All options that take a value (ssh(1), OpenSSH 10.0).
 const WITH_VALUE: &str = "BbcDEeFIiJLlmOoPpQRSWw";
 
@@ -22,21 +41,34 @@ pub struct SshOption {
 }
 
 impl SshOption {
-    /// Whether the option can be ignored without changing the host that quorate connects to, the keys it trusts, or the
-    /// login.
+    /// Whether the same host is reached, as the same user and with the same keys, if the option is ignored.
     #[must_use]
     pub fn is_harmless(&self) -> bool {
-        // Settings for how long to wait for an answer: connections have limits of their own.
-        if matches!(self.keyword.as_str(), "serveraliveinterval" | "serveralivecountmax") {
-            return true;
-        }
-        let words: Vec<String> = self.value.split_whitespace().map(str::to_owned).collect();
         match directive::treatment(&self.keyword) {
             Some(Treatment::Harmless) => true,
             Some(Treatment::Algorithms) => directive::broken_in(&self.value).is_none(),
-            Some(Treatment::OnlyAs(value)) => words.iter().all(|word| word.eq_ignore_ascii_case(value)),
-            _ => false,
+            Some(Treatment::BySsh(default)) => self.value.eq_ignore_ascii_case(default),
+            _ => DISPENSABLE.contains(&self.keyword.as_str()),
         }
+    }
+
+    /// Returns the option as a directive of ssh_config.
+    ///
+    /// # Errors
+    /// What is wrong with its value.
+    pub(super) fn directive(&self, origin: &Origin) -> Result<Directive, String> {
+        // Only the value of `-o` is split into words.
+        let value = if self.written.starts_with("-o") { self.value.clone() } else { words::quoted(&self.value) };
+        if matches!(self.keyword.as_str(), "host" | "match" | "include") {
+            return Err(format!("`{}` is allowed only in a file", self.written));
+        }
+        Directive::parse(&format!("{} {value}", self.keyword), origin)?.ok_or_else(|| "`-o` needs a value".to_owned())
+    }
+
+    /// Returns the value as one word, without the quotes that `-o` may have in it.
+    #[must_use]
+    pub fn word(&self) -> String {
+        self.directive(&Origin::named("")).map_or_else(|_| self.value.clone(), |directive| directive.word().to_owned())
     }
 
     /// Whether the option asks to trust host keys that nobody has checked.
@@ -46,12 +78,14 @@ impl SshOption {
         match self.keyword.as_str() {
             "stricthostkeychecking" => !matches!(value.as_str(), "yes" | "true" | "ask"),
             "userknownhostsfile" | "globalknownhostsfile" => value == "/dev/null",
+            "nohostauthenticationforlocalhost" => value == "yes",
             _ => false,
         }
     }
 
     /// Returns the reason why the option is refused, and what to do instead.
     #[must_use]
+    #[deprecated(note = "options are no longer refused by their names; `check` finds the invalid ones")]
     pub fn refusal(&self) -> String {
         let how = match self.keyword.as_str() {
             "userknownhostsfile" => "is not supported here; name the file with `--known-hosts` or in ssh_config",
@@ -77,10 +111,95 @@ pub fn of_arguments(arguments: &str) -> Result<Vec<SshOption>, String> {
     let words = shlex::split(arguments).ok_or_else(|| "unclosed quote".to_owned())?;
     let read = read(&words)?;
     match (read.rest.first(), read.forwards_to) {
-        (Some(word), _) => Err(not_supported(word)),
+        (Some(word), _) => Err(format!(
+            "`{}` is not an option of ssh; a value with spaces, such as a ProxyCommand, needs quotes",
+            word.escape_debug()
+        )),
         (None, Some(_)) => Err(not_supported("-W")),
         (None, None) => Ok(read.options),
     }
+}
+
+/// Checks the values of options, as they are checked in ssh_config.
+///
+/// # Errors
+/// The first option that is unknown or has an invalid value.
+pub fn check(options: &[SshOption]) -> Result<(), String> {
+    static MACHINE: std::sync::LazyLock<Machine> = std::sync::LazyLock::new(Machine::default);
+    let mut config = HostConfig::default();
+    for option in options.iter().filter(|option| option.keyword != CONFIG_FILE) {
+        let taken = option.directive(&Origin::named("")).and_then(|directive| config.take(&directive, &MACHINE));
+        taken.map_err(|why| format!("the ssh option `{}`: {why}", option.written))?;
+    }
+    Ok(())
+}
+
+/// A `ProxyCommand` that is an `ssh` to a jump host. quorate makes that connection itself, so it checks the host key.
+#[doc(hidden)]
+pub struct ProxySsh {
+    /// The jump host, as `[user@]host`.
+    pub(super) destination: String,
+    /// The options for the jump host.
+    pub options: Vec<SshOption>,
+    /// The words of the command that connects from there, such as `nc %h %p`; none for `-W`.
+    pub(super) relay: Vec<String>,
+}
+
+impl ProxySsh {
+    /// Parses a command.
+    ///
+    /// # Errors
+    /// The reason why the command is not of this kind.
+    pub fn parse(command: &str) -> Result<Self, String> {
+        let other = || "not of the form `ssh -W %h:%p HOST`, which is the same as `ProxyJump HOST`".to_owned();
+        // Some commands discard the messages of `ssh`.
+        let command = command.replace(" 2>/dev/null", "").replace(" 2> /dev/null", "");
+        let command = command.replace("$HOME/", "~/").replace("${HOME}/", "~/");
+        let words = shlex::split(&command).ok_or_else(|| "unclosed quote".to_owned())?;
+        let words = words.strip_prefix(&["exec".to_owned()]).unwrap_or(&words);
+        let (program, words) = words.split_first().ok_or_else(other)?;
+        if program.rsplit('/').next() != Some("ssh") || needs_shell(&command) {
+            return Err(other());
+        }
+        let before = read(words)?;
+        let (destination, after) = before.rest.split_first().ok_or_else(other)?;
+        // `ssh` accepts options after the host too.
+        let behind = read(after)?;
+        match (before.forwards_to.or(behind.forwards_to), behind.rest) {
+            (Some("%h:%p" | "[%h]:%p"), []) | (None, [_, ..]) => Ok(Self {
+                destination: destination.clone(),
+                relay: behind.rest.to_vec(),
+                options: before.options.into_iter().chain(behind.options).collect(),
+            }),
+            _ => Err(other()),
+        }
+    }
+
+    /// Returns the jump hosts in the format of `ProxyJump`.
+    #[must_use]
+    pub fn jumps(&self) -> String {
+        let value = |keyword: &str| self.options.iter().find(|option| option.keyword == keyword).map(SshOption::word);
+        let address = self.destination.strip_prefix("ssh://").unwrap_or(&self.destination);
+        let user = value("user").filter(|_| !address.contains('@')).map(|user| format!("{user}@"));
+        let port = value("port").map(|port| format!(":{port}"));
+        let through = value("proxyjump").filter(|jumps| jumps != "none").map(|jumps| format!("{jumps},"));
+        [through, user, Some(address.to_owned()), port].into_iter().flatten().collect()
+    }
+}
+
+/// Whether a command has variables, pipes or redirections for the shell on this machine.
+fn needs_shell(command: &str) -> bool {
+    let mut quote = None;
+    for c in command.chars() {
+        match (quote, c) {
+            (None, '\'' | '"') => quote = Some(c),
+            (Some(open), _) if open == c => quote = None,
+            (None | Some('"'), '$' | '`') => return true,
+            (None, _) if OF_THE_SHELL.contains(c) => return true,
+            _ => {}
+        }
+    }
+    false
 }
 
 /// Returns the jump hosts of a `ProxyCommand` that only connects through `ssh`, in the format of `ProxyJump`.
@@ -96,55 +215,16 @@ pub fn jump_of_command(command: &str) -> Result<String, String> {
 /// # Errors
 /// The reason why the command is not of this kind.
 pub fn jump_and_unchecked(command: &str) -> Result<(String, Vec<String>), String> {
-    let other = || {
-        "only `ssh -W %h:%p HOST` is supported as a ProxyCommand; write the jump host as `ProxyJump HOST`".to_owned()
-    };
-    let words = shlex::split(command).ok_or_else(|| "unclosed quote".to_owned())?;
-    // Some commands discard the messages of `ssh`.
-    let words: Vec<String> = words.into_iter().filter(|word| word != "2>/dev/null").collect();
-    let words = words.strip_prefix(&["exec".to_owned()]).unwrap_or(&words);
-    let (program, words) = words.split_first().ok_or_else(other)?;
-    if program.rsplit('/').next() != Some("ssh") {
-        return Err(other());
+    let ssh = ProxySsh::parse(command)?;
+    if ssh.relay.split_first().is_some_and(|(program, arguments)| !is_netcat(program, arguments)) {
+        return Err("the command on the jump host makes it different from `ProxyJump HOST`".to_owned());
     }
-    let before = read(words)?;
-    let (host, after) = before.rest.split_first().ok_or_else(other)?;
-    // `ssh` accepts options after the host too.
-    let behind = read(after)?;
-    let forwards = match (before.forwards_to.or(behind.forwards_to), behind.rest) {
-        (Some(to), []) => matches!(to, "%h:%p" | "[%h]:%p"),
-        (None, [netcat, arguments @ ..]) => is_netcat(netcat, arguments),
-        _ => false,
-    };
-    if !forwards {
-        return Err(other());
+    let (unchecked, others): (Vec<_>, Vec<_>) = ssh.options.iter().partition(|option| option.trusts_anyone());
+    let is_in_jump = |option: &SshOption| matches!(option.keyword.as_str(), "user" | "port" | "proxyjump");
+    match others.into_iter().find(|option| !is_in_jump(option) && !option.is_harmless()) {
+        Some(option) => Err(format!("`ProxyJump` has no place for `{}`", option.written)),
+        None => Ok((ssh.jumps(), unchecked.into_iter().map(|option| option.written.clone()).collect())),
     }
-    let (mut user, mut port, mut through, mut unchecked) = (None, None, None, Vec::new());
-    for option in before.options.into_iter().chain(behind.options) {
-        let slot = match option.keyword.as_str() {
-            "user" => &mut user,
-            "port" => &mut port,
-            "proxyjump" => &mut through,
-            _ if option.is_harmless() => continue,
-            _ if option.trusts_anyone() => {
-                unchecked.push(option.written);
-                continue;
-            }
-            _ => {
-                let how =
-                    "write it under a `Host` line for the jump host in ssh_config, and the jump host as `ProxyJump`";
-                return Err(format!("`{}` in a ProxyCommand is not supported; {how}", option.written));
-            }
-        };
-        slot.get_or_insert(option.value);
-    }
-    let address = host.strip_prefix("ssh://").unwrap_or(host);
-    let named = match user {
-        Some(user) if !address.contains('@') => format!("{user}@{address}"),
-        _ => address.to_owned(),
-    };
-    let last = port.map_or_else(|| named.clone(), |port| format!("{named}:{port}"));
-    Ok((through.map_or_else(|| last.clone(), |through| format!("{through},{last}")), unchecked))
 }
 
 /// Whether the command is `nc %h %p`, with no option except a time limit.
@@ -175,6 +255,9 @@ fn read(words: &[String]) -> Result<Read<'_>, String> {
                 match letter {
                     '4' => found.say("addressfamily", "inet", "-4"),
                     '6' => found.say("addressfamily", "inet6", "-6"),
+                    'A' => found.say("forwardagent", "yes", "-A"),
+                    'a' => found.say("forwardagent", "no", "-a"),
+                    'K' => found.say("gssapiauthentication", "yes", "-K"),
                     _ if HARMLESS_FLAGS.contains(letter) => {}
                     _ => return Err(not_supported(&format!("-{letter}"))),
                 }
@@ -204,12 +287,6 @@ impl<'w> Read<'w> {
 
     fn valued(&mut self, letter: char, value: &'w str) -> Result<(), String> {
         match letter {
-            'J' => self.say("proxyjump", value, "-J"),
-            'i' => self.say("identityfile", value, "-i"),
-            'l' => self.say("user", value, "-l"),
-            'p' => self.say("port", value, "-p"),
-            'c' => self.say("ciphers", value, "-c"),
-            'm' => self.say("macs", value, "-m"),
             'W' => self.forwards_to = Some(value),
             'o' => {
                 // `Name=value`, `Name value` and `Name = value`.
@@ -220,14 +297,40 @@ impl<'w> Read<'w> {
                 self.say(name, rest, &format!("-o {name}"));
             }
             _ if HARMLESS_WITH_VALUE.contains(letter) => {}
-            _ => return Err(not_supported(&format!("-{letter}"))),
+            _ => {
+                let written = format!("-{letter}");
+                self.say(keyword_of(letter).ok_or_else(|| not_supported(&written))?, value, &written);
+            }
         }
         Ok(())
     }
 }
 
+/// Returns the directive for which an option with a value is short.
+const fn keyword_of(letter: char) -> Option<&'static str> {
+    Some(match letter {
+        'B' => "bindinterface",
+        'b' => "bindaddress",
+        'c' => "ciphers",
+        'D' => "dynamicforward",
+        'F' => CONFIG_FILE,
+        'I' => "pkcs11provider",
+        'i' => "identityfile",
+        'J' => "proxyjump",
+        'L' => "localforward",
+        'l' => "user",
+        'm' => "macs",
+        'P' => "tag",
+        'p' => "port",
+        'R' => "remoteforward",
+        'S' => "controlpath",
+        'w' => "tunnel",
+        _ => return None,
+    })
+}
+
 fn not_supported(option: &str) -> String {
-    format!("the ssh option `{}` is not supported; write the setting into ssh_config", option.escape_debug())
+    format!("the ssh option `{}` is not supported: with it, ssh runs no task", option.escape_debug())
 }
 
 #[cfg(test)]
@@ -282,7 +385,7 @@ mod tests {
             [pair("proxyjump", "b1"), pair("port", "22"), pair("user", "ops")]
         );
         assert_eq!(said("-4p 2222"), [pair("addressfamily", "inet"), pair("port", "2222")]);
-        for (text, named) in [("host", "host"), ("-N", "-N"), ("-W a:1", "-W"), ("-F x", "-F"), ("-o", "value")] {
+        for (text, named) in [("host", "host"), ("-N", "-N"), ("-W a:1", "-W"), ("-O exit", "-O"), ("-o", "value")] {
             assert!(of_arguments(text).expect_err(text).contains(named), "{text}");
         }
         let harmless = |text: &str| of_arguments(text).expect(text).iter().all(SshOption::is_harmless);

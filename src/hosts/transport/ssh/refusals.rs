@@ -1,7 +1,7 @@
 //! Decides whether a refused login is tried again.
 //!
-//! A login that has never worked is not: retries would lock the account or the address out. One that has worked in this run is, a few times: a host that
-//! boots may start sshd before it has its directory service or its home folders.
+//! A login that has never worked is not, unless the playbook waits for it: retries would lock the account or the address out. One that has worked in this
+//! run is, a few times: a host that boots may start sshd before it has its directory service or its home folders.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -13,7 +13,11 @@ use crate::transport::session::ConnectError;
 const WITH_KEY: &[u64] = &[10, 30, 120];
 const WITH_PASSWORD: &[u64] = &[45];
 
-/// The results of logins, by route and endpoint.
+/// The seconds between the attempts of a playbook that waits for a login; the last one repeats.
+const AWAITED_WITH_KEY: &[u64] = &[0, 1, 2, 3, 5];
+const AWAITED_WITH_PASSWORD: &[u64] = &[0, 10, 30];
+
+/// The results of logins, by route, endpoint and credentials.
 #[derive(Default)]
 pub(super) struct Refusals(HashMap<String, Login>);
 
@@ -23,6 +27,8 @@ struct Login {
     pauses: &'static [u64],
     /// The last refusal, and when the login may be tried again.
     refused: Option<(ConnectError, Option<Instant>)>,
+    /// The number of retries for a playbook that waits, and when the last one was made.
+    awaited: Option<(usize, Instant)>,
 }
 
 impl Refusals {
@@ -32,11 +38,21 @@ impl Refusals {
         until.is_none_or(|until| now < until).then(|| error.clone())
     }
 
+    /// Forgets a refusal for a playbook that waits for the login, unless that was done a moment ago.
+    pub(super) fn allow_retry(&mut self, route: &str, has_password: bool, now: Instant) {
+        let Some(login) = self.0.get_mut(route).filter(|login| matches!(login.refused, Some((_, None)))) else {
+            return;
+        };
+        let pauses = if has_password { AWAITED_WITH_PASSWORD } else { AWAITED_WITH_KEY };
+        let (count, last) = login.awaited.unwrap_or((0, now));
+        if now >= last + Duration::from_secs(pauses.get(count).or(pauses.last()).copied().unwrap_or_default()) {
+            (login.refused, login.awaited) = (None, Some((count + 1, now)));
+        }
+    }
+
     pub(super) fn note_success(&mut self, route: &str, has_password: bool) {
-        self.0.insert(
-            route.to_owned(),
-            Login { pauses: if has_password { WITH_PASSWORD } else { WITH_KEY }, refused: None },
-        );
+        let pauses = if has_password { WITH_PASSWORD } else { WITH_KEY };
+        self.0.insert(route.to_owned(), Login { pauses, ..Login::default() });
     }
 
     /// Records a failure, and returns the error to report. While retries are left, the host counts as unreachable.
@@ -66,11 +82,16 @@ mod tests {
 
     /// Returns the seconds at which a login that is always refused reaches the host.
     fn attempts(refusals: &mut Refusals) -> Vec<u64> {
+        attempts_after(refusals, |_, _| {})
+    }
+
+    fn attempts_after(refusals: &mut Refusals, before: impl Fn(&mut Refusals, Instant)) -> Vec<u64> {
         let start = Instant::now();
         let error = ConnectError::LoginRefused { host: "h".into(), user: "ops".into(), detail: String::new() };
         let mut attempts = Vec::new();
         for second in 0..1000 {
             let now = start + Duration::from_secs(second);
+            before(refusals, now);
             if refusals.of("h", now).is_none() {
                 refusals.note_failure("h", error.clone(), now);
                 attempts.push(second);
@@ -88,5 +109,13 @@ mod tests {
         assert_eq!(attempts(&mut refusals), [0, 10, 40, 160]);
         refusals.note_success("h", true);
         assert_eq!(attempts(&mut refusals), [0, 45]);
+    }
+
+    #[test]
+    fn a_login_that_the_playbook_waits_for_is_tried_with_growing_pauses() {
+        for (has_password, first) in [(false, [0, 1, 2, 4, 7, 12]), (true, [0, 1, 11, 41, 71, 101])] {
+            let all = attempts_after(&mut Refusals::default(), |all, now| all.allow_retry("h", has_password, now));
+            assert_eq!(all[..6], first);
+        }
     }
 }

@@ -1,139 +1,88 @@
-//! Resolves a target into the hops that lead to it, each with its name, user, keys and known_hosts files.
+//! Resolves a target into the hops that lead to it.
 
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
-use secrecy::SecretString;
+use parking_lot::Mutex;
 
-use super::config::{Agent, Family, FileLine, Files, HostConfig, Raw, Tokens};
+use super::config::{Directive, Files, HostConfig, Machine, Origin, Proxy, Tokens, Wanted};
+use super::hop::Hop;
 use super::jump::JumpText;
-use super::names::{check_host, check_user};
+use super::options::{CONFIG_FILE, ProxySsh, SshOption, of_arguments};
+use crate::transport::login_options::LoginOptions;
 use crate::transport::session::{ConnectError, Target};
 
 /// The maximum number of jump hosts of one target. Two are rare, three unheard of; the limit also ends loops in
 /// `ProxyJump`.
 const JUMPS: usize = 4;
 
-/// The time limit for one hop unless the target or ssh_config sets it. A login through a loaded sshd with PAM takes a few seconds.
-const HOP_TIMEOUT: Duration = Duration::from_secs(20);
-
-/// A key file to log in with.
-#[derive(Clone, Debug)]
-pub(super) struct Identity {
-    pub(super) path: PathBuf,
-    /// The source that named the file, so that it is an error if it is not a key; none for the default names.
-    pub(super) named: Option<Source>,
+/// Everything apart from the target that a route depends on. Its methods may block.
+pub(super) struct Resolver {
+    machine: Machine,
+    /// The file that replaces the user's and the system's ssh_config.
+    config_file: Option<PathBuf>,
+    /// The known_hosts files that the operator named.
+    known_hosts: Vec<PathBuf>,
+    /// The default for keepalives.
+    alive: (Duration, usize),
+    files: Mutex<HashMap<Option<PathBuf>, Read>>,
 }
 
-/// The source that named a key file.
-#[derive(Clone, Debug)]
-pub(super) enum Source {
-    /// The inventory or the command line: the file must exist.
-    Target,
-    /// ssh_config: the file may be missing, as with `ssh`.
-    Config(FileLine),
+/// The files that `-F` stands for, or what is wrong with them.
+type Read = Result<Arc<Files>, String>;
+
+/// The routes to a target in the order in which they are tried, each with its hops and the target last.
+#[derive(Debug)]
+pub(super) struct Routes {
+    pub(super) all: Vec<Vec<Hop>>,
+    /// The ignored directives.
+    pub(super) warnings: Vec<String>,
 }
 
-/// A connection to make.
-#[derive(Clone, Debug)]
-pub(super) struct Hop {
-    /// The name in messages: the inventory's name, or the jump host as given.
-    pub(super) label: String,
-    pub(super) host: String,
-    pub(super) port: u16,
-    pub(super) family: Family,
-    pub(super) user: String,
-    pub(super) alias: Option<String>,
-    pub(super) known_hosts: Vec<PathBuf>,
-    pub(super) identities: Vec<Identity>,
-    pub(super) certificates: Vec<PathBuf>,
-    pub(super) identities_only: bool,
-    /// The socket of the agent.
-    pub(super) agent: Option<PathBuf>,
-    pub(super) publickey: bool,
-    pub(super) password: Option<SecretString>,
-    pub(super) password_method: bool,
-    pub(super) keyboard_method: bool,
-    pub(super) timeout: Duration,
-    pub(super) alive: (Duration, usize),
+/// What a command line of `ssh` says besides the host.
+#[derive(Clone, Default)]
+struct CommandLine {
+    /// `-F`.
+    file: Option<PathBuf>,
+    /// The file of the `ssh` in whose `ProxyCommand` this one runs. It counts after the usual files, though `ssh` would not read it.
+    outer_file: Option<PathBuf>,
+    options: Vec<Directive>,
 }
 
-impl Hop {
-    /// Returns `user@host:port`, which is equal for two hops that can share a connection if the routes to them are
-    /// equal.
-    pub(super) fn endpoint(&self) -> String {
-        format!("{}@{}:{}", self.user, self.host, self.port)
-    }
+/// A hop with its settings, before the way to it is known.
+struct Found {
+    hop: Hop,
+    config: HostConfig,
+    line: CommandLine,
 }
 
-/// Everything apart from the target that a route depends on.
-pub(super) struct Around<'a> {
-    pub(super) files: &'a Files,
-    pub(super) home: &'a Path,
-    pub(super) local_user: &'a str,
-    pub(super) known_hosts: &'a [PathBuf],
-    pub(super) alive: (Duration, usize),
-}
-
-/// The settings for one hop: those of the target, or those of a jump host.
-struct Wanted<'a> {
-    label: &'a str,
-    address: &'a str,
-    port: Option<u16>,
-    user: Option<&'a str>,
-    target: Option<&'a Target>,
-}
-
-impl<'a> Wanted<'a> {
-    /// Returns the settings of a jump host, if ssh(1) would accept its name and its port.
-    fn of_jump(written: &'a str) -> Result<Self, String> {
-        let jump = JumpText::parse(written);
-        let (host, port) = jump.host_and_port()?;
-        let port = match port {
-            Some(port) => Some(port.parse::<u16>().ok().filter(|port| *port != 0).ok_or("the port is not 1 to 65535")?),
-            None => None,
-        };
-        check_host(host)?;
-        Ok(Self { label: host, address: host, port, user: jump.user, target: None })
-    }
-}
-
-/// Returns the routes to a target in the order in which they are tried, each with its hops and the target last, and warnings about ignored
-/// directives.
-///
-/// # Errors
-/// [`ConnectError::Config`] if a route is invalid.
-pub(super) fn routes(around: &Around<'_>, target: &Target) -> Result<(Vec<Vec<Hop>>, Vec<String>), ConnectError> {
-    let fault = |detail: String| ConnectError::Config { host: target.name.clone(), detail };
-    let wanted = Wanted {
-        label: &target.name,
-        address: &target.address,
-        port: target.port,
-        user: target.user.as_deref(),
-        target: Some(target),
-    };
-    let (hop, config) = around.hop(&wanted).map_err(fault)?;
-    let mut warnings = config.warnings;
-    let given = if target.jump.is_empty() { config.jump.unwrap_or_default() } else { target.jump.clone() };
-    let mut routes = vec![around.route(&given, &hop, &target.address, &mut warnings).map_err(fault)?];
-    let direct = routes.iter().all(|hops| jumps_of(hops).is_empty());
-    for given in target.fallbacks.iter().filter(|_| !direct) {
-        let wrong = |detail: String| fault(format!("quorate_fallback_jumps: {}: {detail}", given.join(",")));
-        let next = around.route(given, &hop, &target.address, &mut warnings).map_err(wrong)?;
-        // If the earlier route fails, this one fails too: it would not be a real alternative.
-        let same = |known: &&Vec<Hop>| begins_with(jumps_of(&next), jumps_of(known));
-        if let Some(known) = routes.iter().find(same) {
-            return Err(wrong(format!("leads through {}, which is an earlier route", through(known))));
+impl CommandLine {
+    fn add(&mut self, options: &[SshOption], origin: &Origin, tokens: &Tokens<'_>) -> Result<(), String> {
+        for option in options {
+            match option.keyword.as_str() {
+                CONFIG_FILE if option.value.starts_with('~') => self.file = Some(tokens.path(&option.value)?),
+                CONFIG_FILE => self.file = Some(PathBuf::from(&option.value)),
+                _ => self.options.push(option.directive(origin).map_err(|why| format!("{origin}: {why}"))?),
+            }
         }
-        routes.push(next);
+        Ok(())
     }
-    if direct && !target.fallbacks.is_empty() {
-        warnings.push(format!(
-            "{}: quorate_fallback_jumps is not used: the host is reached without a jump host",
-            target.name
-        ));
+
+    /// Returns the command line of the `ssh` that `ProxyJump` would start.
+    fn for_jump(&self) -> Self {
+        Self { options: Vec::new(), ..self.clone() }
     }
-    Ok((routes, warnings))
+
+    /// Returns the words for this machine's `ssh`.
+    fn words(&self) -> Vec<String> {
+        let file = self.file.iter().map(|file| ["-F".to_owned(), file.to_string_lossy().into_owned()]);
+        // The short form of a forwarding is not a valid directive, and none is made anyway.
+        let options =
+            self.options.iter().filter(|d| !["localforward", "remoteforward", "tunnel"].contains(&&*d.keyword));
+        file.chain(options.map(|d| ["-o".to_owned(), format!("{} {}", d.keyword, d.rest)])).flatten().collect()
+    }
 }
 
 /// Returns the hops before the target.
@@ -155,35 +104,133 @@ pub(super) fn through(hops: &[Hop]) -> String {
     jumps_of(hops).iter().map(name).collect::<Vec<_>>().join(",")
 }
 
-/// Expands the tokens in `ProxyJump`, which refer to the host that it leads to.
-fn expand_jumps(given: &[String], hop: &Hop, name: &str) -> Result<Vec<String>, String> {
-    let tokens = Tokens {
-        home: Path::new(""),
-        local_user: "",
-        name,
-        host: &hop.host,
-        port: hop.port,
-        user: &hop.user,
-        alias: None,
-    };
-    given.iter().filter(|j| !j.eq_ignore_ascii_case(Target::DIRECT)).map(|j| tokens.expand(j)).collect()
-}
+impl Resolver {
+    pub(super) fn new(
+        machine: Machine,
+        config_file: Option<PathBuf>,
+        known_hosts: Vec<PathBuf>,
+        alive: (Duration, usize),
+    ) -> Self {
+        Self { machine, config_file, known_hosts, alive, files: Mutex::default() }
+    }
 
-impl Around<'_> {
-    /// Returns the hops through the given jump hosts, followed by `last`, the hop to the target at `address`.
+    /// Whether a route has taken a command or a name server before, so that the next one may take long.
+    pub(super) fn is_slow(&self) -> bool {
+        self.machine.was_asked()
+    }
+
+    /// Returns the routes to a target.
+    ///
+    /// # Errors
+    /// [`ConnectError::Config`] if a route is invalid.
+    pub(super) fn routes(&self, target: &Target, login: &LoginOptions) -> Result<Routes, ConnectError> {
+        let fault = |detail: String| ConnectError::Config { host: target.name.clone(), detail };
+        let last = self.of_target(target, login).map_err(fault)?;
+        let mut warnings = Vec::new();
+        let mut all = vec![self.route(&last, last.config.proxy.as_ref(), &mut warnings, 0).map_err(fault)?];
+        let direct = all.iter().all(|hops| jumps_of(hops).is_empty());
+        for given in target.fallbacks.iter().filter(|_| !direct) {
+            let wrong = |detail: String| fault(format!("quorate_fallback_jumps: {}: {detail}", given.join(",")));
+            let next = self.route(&last, Some(&Proxy::Jumps(given.clone())), &mut warnings, 0).map_err(wrong)?;
+            // If the earlier route fails, this one fails too: it would not be a real alternative.
+            let same = |known: &&Vec<Hop>| begins_with(jumps_of(&next), jumps_of(known));
+            if let Some(known) = all.iter().find(same) {
+                return Err(wrong(format!("leads through {}, which is an earlier route", through(known))));
+            }
+            all.push(next);
+        }
+        if direct && !target.fallbacks.is_empty() {
+            let name = &target.name;
+            warnings
+                .push(format!("{name}: quorate_fallback_jumps is not used: the host is reached without a jump host"));
+        }
+        Ok(Routes { all, warnings })
+    }
+
+    fn of_target(&self, target: &Target, login: &LoginOptions) -> Result<Found, String> {
+        let mut line = CommandLine { file: self.config_file.clone(), ..CommandLine::default() };
+        let plain = HostConfig::new(&target.address, None, None);
+        for arguments in &login.ssh_arguments {
+            let options = of_arguments(&arguments.text).map_err(|why| format!("{}: {why}", arguments.origin))?;
+            line.add(&options, &Origin::named(&arguments.origin), &plain.tokens(&self.machine))?;
+        }
+        let wanted = Wanted {
+            name: &target.address,
+            user: target.user.as_deref(),
+            port: target.port,
+            jumps: (!target.jump.is_empty()).then(|| target.jump.clone()),
+            ..Wanted::default()
+        };
+        let mut found = self.find(wanted, line, target.identity.clone())?;
+        found.hop.label.clone_from(&target.name);
+        found.hop.is_jump = false;
+        found.hop.password.clone_from(&target.password);
+        found.hop.password_prompt.clone_from(&login.password_prompt);
+        found.hop.timeout = target.connect_timeout.unwrap_or(found.hop.timeout);
+        Ok(found)
+    }
+
+    /// Returns a jump host, which is written as for `ssh -J`, if ssh(1) would accept its name and its port.
+    fn of_jump(&self, written: &str, line: CommandLine) -> Result<Found, String> {
+        let jump = JumpText::parse(written);
+        let wrong = |why: &str| format!("jump host {written}: {why}");
+        let (name, port) = jump.host_and_port().map_err(wrong)?;
+        let port =
+            port.map(|port| port.parse::<u16>().ok().filter(|port| *port != 0).ok_or("the port is not 1 to 65535"));
+        // `ssh` takes `-l` before the user in the host's name.
+        let user = jump.user.filter(|_| line.options.iter().all(|option| option.keyword != "user"));
+        let wanted = Wanted { name, user, port: port.transpose().map_err(wrong)?, ..Wanted::default() };
+        self.find(wanted, line, None).map_err(|why| wrong(&why))
+    }
+
+    fn find(&self, wanted: Wanted<'_>, line: CommandLine, key: Option<PathBuf>) -> Result<Found, String> {
+        let mut files = vec![self.files(line.file.as_deref())?];
+        if let (None, Some(outer)) = (&line.file, &line.outer_file) {
+            files.push(self.files(Some(outer))?);
+        }
+        let config = Wanted { options: &line.options, files: &files, ..wanted }.settings(&self.machine)?;
+        let mut hop = Hop::new(&config, &config.tokens(&self.machine), key, self.alive)?;
+        hop.known_hosts.splice(0..0, self.known_hosts.iter().cloned());
+        hop.ssh.arguments = line.words();
+        Ok(Found { hop, config, line })
+    }
+
+    fn files(&self, given: Option<&Path>) -> Read {
+        let read = || Files::read(given, &self.machine.home).map(Arc::new);
+        self.files.lock().entry(given.map(Path::to_owned)).or_insert_with(read).clone()
+    }
+
+    /// Returns the hops to a host through this proxy, with the host itself last.
     fn route(
         &self,
-        given: &[String],
-        last: &Hop,
-        address: &str,
+        last: &Found,
+        proxy: Option<&Proxy>,
         warnings: &mut Vec<String>,
+        depth: usize,
     ) -> Result<Vec<Hop>, String> {
-        let mut hops = Vec::new();
-        self.jumps(&expand_jumps(given, last, address)?, &mut hops, warnings, 0)?;
+        if depth > JUMPS {
+            return Err(format!("ProxyJump leads through more than {JUMPS} hosts; is it a loop?"));
+        }
+        warnings.extend_from_slice(&last.config.warnings);
+        let mut hop = last.hop.clone();
+        let mut hops = match proxy {
+            None => Vec::new(),
+            Some(Proxy::Jumps(jumps)) => self.jumps(last, jumps, warnings, depth)?,
+            Some(Proxy::Command((command, origin))) => match self.of_command(last, &mut hop, command, origin)? {
+                None => Vec::new(),
+                Some(jump) => {
+                    // The jump host's `ssh` would not read the outer file, whose `ProxyCommand` may be for all hosts.
+                    let is_again = |own: &&Proxy| {
+                        Some(*own) == proxy && jump.line.file.is_none() && jump.line.outer_file.is_some()
+                    };
+                    self.route(&jump, jump.config.proxy.as_ref().filter(|own| !is_again(own)), warnings, depth + 1)?
+                }
+            },
+        };
         if hops.len() > JUMPS {
             return Err(format!("{} jump hosts; at most {JUMPS} are supported", hops.len()));
         }
-        hops.push(last.clone());
+        hops.push(hop);
         Ok(hops)
     }
 
@@ -191,134 +238,42 @@ impl Around<'_> {
     /// one before it.
     fn jumps(
         &self,
+        last: &Found,
         given: &[String],
-        hops: &mut Vec<Hop>,
         warnings: &mut Vec<String>,
         depth: usize,
-    ) -> Result<(), String> {
-        if depth > JUMPS {
-            return Err(format!("ProxyJump leads through more than {JUMPS} hosts; is it a loop?"));
+    ) -> Result<Vec<Hop>, String> {
+        let tokens = last.config.tokens(&self.machine);
+        let mut hops = Vec::new();
+        for written in given.iter().filter(|jump| !jump.eq_ignore_ascii_case(Target::DIRECT)) {
+            let jump = self.of_jump(&tokens.expand(written)?, last.line.for_jump())?;
+            let before = jump.config.proxy.as_ref().filter(|_| hops.is_empty());
+            hops.extend(self.route(&jump, before, warnings, depth + 1)?);
         }
-        for (index, spec) in given.iter().enumerate() {
-            let wanted = Wanted::of_jump(spec).map_err(|why| format!("jump host {spec:?}: {why}"))?;
-            let (hop, config) = self.hop(&wanted).map_err(|e| format!("jump host {spec}: {e}"))?;
-            warnings.extend(config.warnings);
-            if index == 0 {
-                let before = expand_jumps(&config.jump.unwrap_or_default(), &hop, wanted.address)?;
-                self.jumps(&before, hops, warnings, depth + 1)?;
-            }
-            hops.push(hop);
-        }
-        Ok(())
+        Ok(hops)
     }
 
-    fn hop(&self, wanted: &Wanted<'_>) -> Result<(Hop, HostConfig), String> {
-        check_host(wanted.address)?;
-        let config = self.files.host(wanted.address)?;
-        let user = wanted
-            .user
-            .map(str::to_owned)
-            .or_else(|| config.user.clone())
-            .unwrap_or_else(|| self.local_user.to_owned());
-        check_user(&user)?;
-        let port = wanted.port.or(config.port).unwrap_or(22);
-        let mut tokens = Tokens {
-            home: self.home,
-            local_user: self.local_user,
-            name: wanted.address,
-            host: wanted.address,
-            port,
-            user: &user,
-            alias: None,
+    /// Puts a `ProxyCommand` into the hop that it leads to. Returns the jump host if the command is an `ssh`.
+    fn of_command(&self, last: &Found, hop: &mut Hop, command: &str, origin: &Origin) -> Result<Option<Found>, String> {
+        let tokens = last.config.tokens(&self.machine);
+        let expand = |word: &str| tokens.in_command(word).map_err(|why| format!("{origin}: ProxyCommand {why}"));
+        if last.config.passes_socket == Some(true) {
+            hop.ssh.needed_for = Some(format!("proxyusefdpass for the command in {origin}"));
+        }
+        let Some(mut ssh) = ProxySsh::parse(command).ok().filter(|_| last.config.passes_socket != Some(true)) else {
+            hop.command = Some(expand(command)?);
+            return Ok(None);
         };
-        let host = match &config.hostname {
-            Some((word, place)) => tokens.expand(word).map_err(|e| format!("{place}: HostName {e}"))?,
-            None => wanted.address.to_owned(),
-        };
-        check_host(&host)?;
-        tokens.host = &host;
-        let alias = match &config.host_key_alias {
-            Some((word, place)) => Some(tokens.expand(word).map_err(|e| format!("{place}: HostKeyAlias {e}"))?),
-            None => None,
-        };
-        tokens.alias = alias.as_deref();
-        let interval = config.alive_interval.filter(|i| !i.is_zero()).unwrap_or(self.alive.0);
-        let hop = Hop {
-            label: wanted.label.to_owned(),
-            family: config.family.unwrap_or_default(),
-            alias: alias.clone(),
-            known_hosts: self.known_hosts(&config, &tokens)?,
-            identities: self.identities(&config, &tokens, wanted.target)?,
-            certificates: paths(&config.certificates, &tokens)?,
-            identities_only: config.identities_only.unwrap_or(false),
-            agent: agent(config.agent.as_ref(), &tokens)?,
-            publickey: config.publickey.unwrap_or(true),
-            password: wanted.target.and_then(|t| t.password.clone()),
-            password_method: config.password.unwrap_or(true),
-            keyboard_method: config.keyboard.unwrap_or(true),
-            timeout: wanted.target.and_then(|t| t.connect_timeout).or(config.connect_timeout).unwrap_or(HOP_TIMEOUT),
-            alive: (interval, config.alive_count.unwrap_or(self.alive.1)),
-            host: host.clone(),
-            port,
-            user: user.clone(),
-        };
-        Ok((hop, config))
-    }
-
-    /// Returns the user's files, the system's files, and those that the operator named.
-    fn known_hosts(&self, config: &HostConfig, tokens: &Tokens<'_>) -> Result<Vec<PathBuf>, String> {
-        let mut files = self.known_hosts.to_vec();
-        match &config.user_known_hosts {
-            Some(given) => files.extend(paths(given, tokens)?),
-            None => files.extend(["known_hosts", "known_hosts2"].map(|f| self.home.join(".ssh").join(f))),
+        for option in &mut ssh.options {
+            option.value = expand(&option.value)?;
         }
-        match &config.global_known_hosts {
-            Some(given) => files.extend(paths(given, tokens)?),
-            None => files.extend(["/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2"].map(PathBuf::from)),
+        if !ssh.relay.is_empty() {
+            hop.relay = Some(expand(&ssh.relay.join(" "))?);
         }
-        Ok(files)
-    }
-
-    /// Returns the inventory's key and those of ssh_config; the default names only if there are none.
-    fn identities(
-        &self,
-        config: &HostConfig,
-        tokens: &Tokens<'_>,
-        target: Option<&Target>,
-    ) -> Result<Vec<Identity>, String> {
-        let mut identities = Vec::new();
-        if let Some(path) = target.and_then(|t| t.identity.as_ref()) {
-            let path = match path.strip_prefix("~") {
-                Ok(rest) => self.home.join(rest),
-                Err(_) => path.clone(),
-            };
-            identities.push(Identity { path, named: Some(Source::Target) });
-        }
-        for (word, place) in &config.identities {
-            let path = tokens.path(word).map_err(|e| format!("{place}: IdentityFile {e}"))?;
-            identities.push(Identity { path, named: Some(Source::Config(place.clone())) });
-        }
-        if identities.is_empty() {
-            let defaults = ["id_ed25519", "id_ecdsa", "id_rsa"].map(|n| self.home.join(".ssh").join(n));
-            identities.extend(defaults.into_iter().map(|path| Identity { path, named: None }));
-        }
-        Ok(identities)
-    }
-}
-
-fn paths(raws: &[Raw], tokens: &Tokens<'_>) -> Result<Vec<PathBuf>, String> {
-    raws.iter().map(|(word, place)| tokens.path(word).map_err(|e| format!("{place}: {e}"))).collect()
-}
-
-fn agent(given: Option<&(Agent, FileLine)>, tokens: &Tokens<'_>) -> Result<Option<PathBuf>, String> {
-    let variable = |name: &str| std::env::var_os(name).filter(|v| !v.is_empty()).map(PathBuf::from);
-    match given {
-        Some((Agent::None, _)) => Ok(None),
-        Some((Agent::Variable(name), _)) => Ok(variable(name)),
-        Some((Agent::Socket(word), place)) => {
-            tokens.path(word).map(Some).map_err(|e| format!("{place}: IdentityAgent {e}"))
-        }
-        None => Ok(variable("SSH_AUTH_SOCK")),
+        let outer_file = last.line.file.clone().or_else(|| last.line.outer_file.clone());
+        let mut line = CommandLine { outer_file, ..CommandLine::default() };
+        line.add(&ssh.options, origin, &tokens)?;
+        self.of_jump(&expand(&ssh.destination)?, line).map(Some)
     }
 }
 

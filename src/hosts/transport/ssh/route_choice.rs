@@ -4,7 +4,8 @@ use std::collections::HashMap;
 
 use parking_lot::Mutex;
 
-use super::route::{Hop, through};
+use super::hop::Hop;
+use super::route::through;
 use crate::transport::session::{ConnectError, Route};
 
 /// Why a route failed.

@@ -1,12 +1,18 @@
 //! Checks a host during the connection: whether its key is known, and whether the algorithms are safe.
 
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
-use russh::client::{DisconnectReason, Handler, Session};
+use russh::client::{ChannelOpenHandle, DisconnectReason, Handler, Msg, Session};
 use russh::keys::PublicKeyOrCertificate;
-use russh::{Names, cipher};
+use russh::keys::agent::AgentSessionBinding;
+use russh::keys::ssh_encoding::Error::CharacterEncoding;
+use russh::{Channel, Names, cipher};
 
+use super::agent;
+use super::algorithms::Algorithms;
 use super::known_hosts::{Known, describe};
 
 /// The reason given for a connection that ended because it no longer carried any data.
@@ -38,12 +44,21 @@ pub(super) struct Seen {
     pub(super) host_key: OnceLock<String>,
     /// The host's last message during the login: a greeting, or why it does not accept logins.
     banner: Mutex<String>,
+    /// What tells an agent which host this is.
+    pub(super) binding: OnceLock<AgentSessionBinding>,
+    /// Whether the connection ended at a text that russh cannot read.
+    is_unreadable: AtomicBool,
 }
 
 /// The maximum number of characters shown of the host's message at the login; longer messages are greetings.
 const SHOWN: usize = 300;
 
 impl Seen {
+    /// Whether the connection ended at a text that is not UTF-8, such as an old banner.
+    pub(super) fn is_unreadable(&self) -> bool {
+        self.is_unreadable.load(Ordering::SeqCst)
+    }
+
     /// Returns the host's last message during the login, on one line.
     pub(super) fn said(&self) -> String {
         let banner = self.banner.lock();
@@ -60,20 +75,53 @@ impl Seen {
 /// russh's handler for one connection.
 pub(super) struct Watcher {
     pub(super) known: Known,
+    /// The lines for the host's address, with `CheckHostIP`.
+    pub(super) known_address: Option<Known>,
+    pub(super) algorithms: Algorithms,
+    /// The socket of the agent that the host may use.
+    pub(super) forwarded_agent: Option<PathBuf>,
     pub(super) seen: Arc<Seen>,
+}
+
+impl Watcher {
+    fn check(&self, shown: &PublicKeyOrCertificate) -> Result<(), String> {
+        let key = shown.public_key();
+        let key = key.key_data();
+        self.algorithms.check_size(key).map_err(|why| format!("the host key {} is too short: {why}", describe(key)))?;
+        match shown {
+            PublicKeyOrCertificate::Certificate(certificate) => {
+                self.known.check_certificate(certificate, &self.algorithms)
+            }
+            PublicKeyOrCertificate::PublicKey { .. } => {
+                self.known.check_key(key)?;
+                self.known_address.as_ref().map_or(Ok(()), |known| known.check_address(key))
+            }
+        }
+    }
 }
 
 impl Handler for Watcher {
     type Error = Fault;
 
     async fn check_server_key(&mut self, shown: &PublicKeyOrCertificate) -> Result<bool, Fault> {
-        let verdict = match shown {
-            PublicKeyOrCertificate::PublicKey { key, .. } => self.known.check_key(key.key_data()),
-            PublicKeyOrCertificate::Certificate(certificate) => self.known.check_certificate(certificate),
-        };
-        verdict.map_err(Fault::HostKey)?;
+        self.check(shown).map_err(Fault::HostKey)?;
         self.seen.host_key.get_or_init(|| describe(shown.public_key().key_data()));
         Ok(true)
+    }
+
+    /// Lets the host use the agent if `ForwardAgent` says so. A reply that is dropped is a refusal.
+    async fn server_channel_open_agent_forward(
+        &mut self,
+        channel: Channel<Msg>,
+        reply: ChannelOpenHandle,
+        _: &mut Session,
+    ) -> Result<(), Fault> {
+        if let Some(socket) = self.forwarded_agent.clone() {
+            reply.accept().await;
+            let seen = Arc::clone(&self.seen);
+            tokio::spawn(async move { agent::serve(&socket, seen.binding.get(), channel.into_stream()).await });
+        }
+        Ok(())
     }
 
     async fn auth_banner(&mut self, banner: &str, _: &mut Session) -> Result<(), Fault> {
@@ -103,6 +151,8 @@ impl Handler for Watcher {
             }
             DisconnectReason::Error(fault) => (fault.to_string(), Err(fault)),
         };
+        let is_unreadable = matches!(result, Err(Fault::Ssh(russh::Error::SshEncoding(CharacterEncoding))));
+        self.seen.is_unreadable.store(is_unreadable, Ordering::SeqCst);
         self.seen.lost.get_or_init(|| text);
         result
     }

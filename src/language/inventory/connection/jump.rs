@@ -3,7 +3,7 @@
 use crate::inventory::{address, names};
 use crate::transport::Target;
 use crate::transport::ssh::JumpText;
-use crate::transport::ssh::options::{jump_and_unchecked, of_arguments};
+use crate::transport::ssh::options::{ProxySsh, SshOption, check, of_arguments};
 
 /// The maximum number of jump hosts in a row; two are common, and a longer chain is a loop or a mistake.
 const MOST_JUMPS: usize = 4;
@@ -40,6 +40,8 @@ impl std::fmt::Display for Jump {
 pub struct SshArguments {
     /// `-J a,b`, `-o ProxyJump=a`, or a `ProxyCommand` that only connects through `ssh`; an empty list is `none`.
     pub jumps: Option<Vec<Jump>>,
+    /// Whether the route is named, also by a `ProxyCommand` of another kind.
+    pub has_route: bool,
     /// `-l`
     pub user: Option<String>,
     /// `-p`
@@ -55,31 +57,41 @@ pub struct SshArguments {
 /// Reads ssh(1) options.
 ///
 /// # Errors
-/// An unsupported option that changes where quorate connects, which hosts it trusts or how it logs in; the error names the option.
+/// An option that `ssh` does not know either, or an invalid value; the error names the option.
 #[doc(hidden)]
 pub fn from_args(args: &str) -> Result<SshArguments, String> {
     let mut said = SshArguments::default();
-    for option in of_arguments(args)? {
+    let options = of_arguments(args)?;
+    check(&options).map_err(|why| names::visible(&why))?;
+    for option in options {
         // The first occurrence counts, as in ssh(1), but the others must be valid too.
         match option.keyword.as_str() {
-            "proxyjump" => drop(said.jumps.get_or_insert(list_from(&option.value)?)),
-            "proxycommand" if option.value.eq_ignore_ascii_case("none") => drop(said.jumps.get_or_insert_default()),
+            "proxyjump" => said.route(Some(list_from(&option.word())?)),
+            "proxycommand" if option.value.eq_ignore_ascii_case("none") => said.route(Some(Vec::new())),
             "proxycommand" => {
-                let (jump, unchecked) = jump_and_unchecked(&option.value)?;
-                said.jumps.get_or_insert(list_from(&jump)?);
-                said.unchecked.extend(unchecked);
+                let ssh = ProxySsh::parse(&option.value).ok();
+                said.route(ssh.as_ref().and_then(|ssh| list_from(&ssh.jumps()).ok()));
+                let unchecked = ssh.into_iter().flat_map(|ssh| ssh.options).filter(SshOption::trusts_anyone);
+                said.unchecked.extend(unchecked.map(|option| option.written));
             }
-            "user" => drop(said.user.get_or_insert(option.value)),
-            "port" => drop(said.port.get_or_insert(option.value)),
-            "identityfile" => drop(said.identity.get_or_insert(option.value)),
-            "connecttimeout" => drop(said.timeout.get_or_insert(option.value)),
+            "user" => drop(said.user.get_or_insert(option.word())),
+            "port" => drop(said.port.get_or_insert(option.word())),
+            "identityfile" => drop(said.identity.get_or_insert(option.word())),
+            "connecttimeout" => drop(said.timeout.get_or_insert(option.word())),
             _ if option.trusts_anyone() => said.unchecked.push(option.written),
-            "stricthostkeychecking" => {}
-            _ if option.is_harmless() => {}
-            _ => return Err(names::visible(&option.refusal())),
+            _ => {}
         }
     }
     Ok(said)
+}
+
+impl SshArguments {
+    /// Takes a route unless there is an earlier one.
+    fn route(&mut self, jumps: Option<Vec<Jump>>) {
+        if !std::mem::replace(&mut self.has_route, true) {
+            self.jumps = jumps;
+        }
+    }
 }
 
 /// Reads one route in the list of `quorate_fallback_jumps`, written like the list of `ssh -J`.

@@ -130,16 +130,26 @@ fn reads_the_options_that_ansible_users_have() {
 }
 
 #[test]
-fn refuses_every_other_ssh_option_by_name() {
+fn takes_every_option_that_ssh_config_takes() {
+    for args in [
+        "-o ProxyCommand='nc -X connect -x proxy:3128 %h %p' -J later",
+        "-o IdentitiesOnly=yes -o UserKnownHostsFile=/tmp/known -o HostKeyAlias=x -o CertificateFile=c -o IdentityAgent=none",
+        "-F /tmp/config -A -R 3128:proxy:3128 -b 192.0.2.1 -o ConnectTimeout=0 -p ssh",
+    ] {
+        let vars = read(json!({"ansible_ssh_common_args": args})).unwrap();
+        assert_eq!((vars.jumps, vars.ssh_arguments), (None, [None, Some(args.to_owned()), None]));
+    }
+}
+
+#[test]
+fn refuses_invalid_ssh_options_by_name() {
     for (args, named) in [
-        ("-o ProxyCommand='nc %h %p'", "ProxyJump"),
-        ("-o ProxyCommand='ssh -i key -W %h:%p b1'", "`-i`"),
         ("-p 0", "not a port"),
         ("-l 'a;b'", "`;`"),
-        ("-o HostKeyAlias=x", "`-o HostKeyAlias`"),
-        ("-F /tmp/config", "`-F`"),
+        ("-o IdentitesOnly=yes", "did you mean identitiesonly"),
+        ("-o IdentitiesOnly=maybe", "`-o IdentitiesOnly`"),
         ("-J b1 -N", "`-N`"),
-        ("-o UserKnownHostsFile=/tmp/known", "`-o UserKnownHostsFile`"),
+        ("-o Include=/tmp/config", "only in a file"),
         ("-J 'b1", "quote"),
         ("-J", "needs a value"),
         ("-J -oProxyCommand=x", "begin with `-`"),

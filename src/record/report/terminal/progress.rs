@@ -24,7 +24,7 @@ pub(super) enum Progress {
 impl Progress {
     /// Returns progress bars, for a terminal.
     pub(super) fn bars() -> Self {
-        Self::Bars { all: MultiProgress::new(), of_host: HashMap::new() }
+        Self::Bars { all: crate::report::bars::ALL.clone(), of_host: HashMap::new() }
     }
 
     /// Returns plain lines, for a file, a pipe, or a mail from cron.

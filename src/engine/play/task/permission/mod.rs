@@ -254,6 +254,10 @@ impl Fleet for CallFleet<'_> {
         self.prepared.fleet.secret(host, name)
     }
 
+    fn allow_login(&self, host: &str) {
+        self.prepared.fleet.allow_login(host);
+    }
+
     fn kept(&self) -> &Kept {
         self.prepared.fleet.kept()
     }

@@ -1,16 +1,15 @@
 //! The settings of ssh_config for one host; the first value of a directive wins.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use wildmatch::WildMatch;
-
-use super::super::options::jump_and_unchecked;
-use super::directive::{Treatment, broken_in, nearest, treatment};
-use super::read::{Directive, FileLine, Files};
+use super::super::jump::JumpText;
+use super::directive::{Treatment, nearest, treatment};
+use super::machine::Machine;
+use super::read::{Directive, Origin};
+use super::tokens::Tokens;
 use super::words;
-use crate::transport::Target;
 
 /// The agent that a host's configuration selects.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,168 +54,232 @@ fn family(word: &str) -> Result<Family, String> {
     }
 }
 
-/// A word of the configuration with its `~` and tokens unexpanded, and its place.
-pub(crate) type Raw = (String, FileLine);
+/// A word of the configuration with its `~` and tokens unexpanded, and where it is written.
+pub(crate) type Raw = (String, Origin);
+
+/// The way to a host. The first `ProxyJump` or `ProxyCommand` disables all others (readconf.c).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Proxy {
+    /// The jump hosts in the order of connection; empty for `none`.
+    Jumps(Vec<String>),
+    /// A command.
+    Command(Raw),
+}
+
+/// `CanonicalizeHostname`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Canonicalize {
+    No,
+    /// For hosts without a proxy.
+    Direct,
+    Always,
+}
 
 /// The settings of ssh_config for one host; words with tokens are expanded once the final host, port and user are
 /// known.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct HostConfig {
-    /// `HostName`.
-    pub(crate) hostname: Option<Raw>,
-    /// `User`.
-    pub(crate) user: Option<String>,
-    /// `Port`.
-    pub(crate) port: Option<u16>,
-    /// Every `IdentityFile`, in order.
-    pub(crate) identities: Vec<Raw>,
+    /// The host as it is named.
+    name: String,
+    /// The host to connect to, once the first pass is over.
+    pub(super) host: Option<String>,
+    pub(super) hostname: Option<Raw>,
+    pub(super) user: Option<String>,
+    pub(super) port: Option<u16>,
+    pub(super) tag: Option<String>,
+    pub(super) canonicalize: Option<Canonicalize>,
+    pub(super) canonical_domains: Option<Vec<String>>,
+    pub(super) canonical_dots: Option<usize>,
+    pub(super) canonical_fallback: Option<bool>,
+    /// `RefuseConnection`.
+    pub(super) refusal: Option<Raw>,
+    /// Every `IdentityFile`, in order; `None` leaves the default names.
+    pub(crate) identities: Option<Vec<Raw>>,
     /// Every `CertificateFile`, in order.
     pub(crate) certificates: Vec<Raw>,
-    /// `IdentitiesOnly`.
     pub(crate) identities_only: Option<bool>,
     /// `IdentityAgent`.
-    pub(crate) agent: Option<(Agent, FileLine)>,
-    /// `ProxyJump`: the jump hosts in the order of connection; empty for `none`.
-    pub(crate) jump: Option<Vec<String>>,
-    /// `UserKnownHostsFile`.
+    pub(crate) agent: Option<(Agent, Origin)>,
+    /// `ForwardAgent`; without an agent of its own for `yes`.
+    pub(crate) forward_agent: Option<(Option<Agent>, Origin)>,
+    pub(crate) proxy: Option<Proxy>,
+    /// `ProxyUseFdpass`.
+    pub(crate) passes_socket: Option<bool>,
     pub(crate) user_known_hosts: Option<Vec<Raw>>,
-    /// `GlobalKnownHostsFile`.
     pub(crate) global_known_hosts: Option<Vec<Raw>>,
-    /// `HostKeyAlias`.
-    pub(crate) host_key_alias: Option<Raw>,
-    /// `AddressFamily`.
+    pub(crate) host_key_alias: Option<String>,
+    /// `CheckHostIP`.
+    pub(crate) checks_address: Option<bool>,
     pub(crate) family: Option<Family>,
-    /// `ConnectTimeout`.
+    pub(crate) bind_address: Option<String>,
     pub(crate) connect_timeout: Option<Duration>,
     /// `ServerAliveInterval`.
     pub(crate) alive_interval: Option<Duration>,
     /// `ServerAliveCountMax`.
     pub(crate) alive_count: Option<usize>,
+    /// `PreferredAuthentications`.
+    pub(crate) methods: Option<String>,
     /// `PubkeyAuthentication`.
     pub(crate) publickey: Option<bool>,
     /// `PasswordAuthentication`.
     pub(crate) password: Option<bool>,
     /// `KbdInteractiveAuthentication`.
     pub(crate) keyboard: Option<bool>,
+    /// `NumberOfPasswordPrompts`.
+    pub(crate) prompts: Option<usize>,
+    /// `GSSAPIAuthentication`.
+    pub(crate) gssapi: Option<bool>,
+    /// `GSSAPIKeyExchange`.
+    pub(crate) gssapi_exchange: Option<bool>,
+    /// `HostbasedAuthentication`.
+    pub(crate) hostbased: Option<bool>,
+    /// Whether a `PKCS11Provider` is named.
+    pub(crate) has_card: Option<bool>,
+    pub(crate) control_path: Option<Raw>,
+    /// The lists of algorithms, by their keywords.
+    pub(crate) algorithms: BTreeMap<String, String>,
+    /// `RequiredRSASize`.
+    pub(crate) rsa_bits: Option<usize>,
+    /// The patterns of `SendEnv`.
+    pub(crate) sent_variables: Vec<String>,
+    /// The `NAME=value` words of `SetEnv`.
+    pub(crate) set_variables: Option<Vec<String>>,
+    /// The directives that only `ssh` can obey, by their keywords; `None` for those that have their default.
+    pub(crate) by_ssh: BTreeMap<String, Option<Origin>>,
     /// The ignored directives, one per line.
     pub(crate) warnings: Vec<String>,
     strict: Option<()>,
-    settled: Vec<String>,
-    ignore_unknown: Option<Vec<WildMatch>>,
+    ignore_unknown: Option<String>,
 }
-
-impl Files {
-    /// Returns the settings of the files for a host, named as on the command line of `ssh`.
-    ///
-    /// # Errors
-    /// A directive that quorate can't honour, or an invalid value: `path:line: …`.
-    pub(crate) fn host(&self, name: &str) -> Result<HostConfig, String> {
-        let mut config = HostConfig::default();
-        for directive in self.directives.iter().filter(|d| d.applies(name)) {
-            config.apply(directive).map_err(|e| format!("{}: {e}", directive.place))?;
-        }
-        Ok(config)
-    }
-}
-
-/// Environment variables for language and colour (Debian's openssh-client 9.2 and 10.0, /etc/ssh/ssh_config).
-const LOCALE: &[&str] = &["LANG", "LC_*", "COLORTERM", "NO_COLOR"];
 
 impl HostConfig {
-    fn apply(&mut self, d: &Directive) -> Result<(), String> {
+    /// Returns the settings before any directive is applied.
+    pub(crate) fn new(name: &str, user: Option<&str>, port: Option<u16>) -> Self {
+        Self { name: name.to_owned(), user: user.map(str::to_owned), port, ..Self::default() }
+    }
+
+    /// Returns the values of the tokens, as far as the settings are known.
+    pub(crate) fn tokens<'a>(&'a self, machine: &'a Machine) -> Tokens<'a> {
+        let last_jump = match &self.proxy {
+            Some(Proxy::Jumps(jumps)) => jumps.last().and_then(|jump| JumpText::parse(jump).host_and_port().ok()),
+            _ => None,
+        };
+        Tokens {
+            home: &machine.home,
+            local_user: machine.user(),
+            name: &self.name,
+            host: self.host.as_deref().unwrap_or(&self.name),
+            port: self.port.unwrap_or(22),
+            user: self.user.as_deref().unwrap_or_else(|| machine.user()),
+            alias: self.host_key_alias.as_deref(),
+            jump: last_jump.map_or("", |(host, _)| host),
+        }
+    }
+
+    /// Applies a directive.
+    ///
+    /// # Errors
+    /// An unknown directive or an invalid value, with its origin.
+    pub(crate) fn apply(&mut self, d: &Directive, machine: &Machine) -> Result<(), String> {
+        self.take(d, machine).map_err(|why| format!("{}: {why}", d.origin))
+    }
+
+    /// Applies a directive; an error does not name its origin.
+    pub(crate) fn take(&mut self, d: &Directive, machine: &Machine) -> Result<(), String> {
+        let is_ignored = |list: &str| words::is_listed(&d.keyword, list.split(','));
         match treatment(&d.keyword) {
-            Some(Treatment::Honoured) => self.honour(d),
-            Some(Treatment::Harmless) => Ok(()),
-            // Debian's own ssh_config sends these: commands run under LC_ALL=C and without colours in any case.
-            Some(Treatment::Warned)
-                if d.keyword == "sendenv" && d.words.iter().all(|name| LOCALE.contains(&&**name)) =>
-            {
-                Ok(())
-            }
-            Some(Treatment::Warned) => {
-                self.warnings.push(format!("{}: {} is not used", d.place, d.keyword));
-                Ok(())
-            }
+            Some(Treatment::Honoured) => return self.honour(d),
+            Some(Treatment::Harmless) => {}
+            Some(Treatment::Warned) if ["no", "none", "default"].contains(&d.word()) => {}
+            Some(Treatment::Warned) => self.warn(d, &format!("{} is not used", d.keyword)),
             Some(Treatment::Algorithms) => {
-                if let Some(broken) = broken_in(&d.words.join(",")) {
-                    return Err(format!("{} names {broken}, which is broken and not supported", d.keyword));
-                }
-                self.warnings.push(format!("{}: {} is not used; quorate's own list applies", d.place, d.keyword));
-                Ok(())
+                let keyword = d.keyword.replace("keytypes", "algorithms");
+                self.algorithms.entry(keyword).or_insert_with(|| d.word().to_owned());
             }
-            Some(Treatment::OnlyAs(_)) if self.settled.contains(&d.keyword) => Ok(()),
-            Some(Treatment::OnlyAs(value)) if d.words.iter().all(|w| w.eq_ignore_ascii_case(value)) => {
-                self.settled.push(d.keyword.clone());
-                Ok(())
+            Some(Treatment::BySsh(default)) => {
+                let is_set = !d.word().eq_ignore_ascii_case(default);
+                self.by_ssh.entry(d.keyword.clone()).or_insert_with(|| is_set.then(|| d.origin.clone()));
             }
-            Some(Treatment::OnlyAs(value)) => Err(format!(
-                "{} is not supported (only `{value}`), and ignoring it would connect differently from ssh",
-                d.keyword
-            )),
-            Some(Treatment::Refused) => {
-                Err(format!("{} is not supported, and ignoring it would connect differently from ssh", d.keyword))
+            None if self.ignore_unknown.as_deref().is_some_and(is_ignored) => {}
+            None if machine.ssh_accepts(&format!("{} {}", d.keyword, d.rest)) => {
+                self.warn(d, &format!("{} is unknown to quorate, and is not used", d.keyword));
             }
-            None if self.ignore_unknown.iter().flatten().any(|p| p.matches(&d.keyword)) => Ok(()),
             None => {
                 let hint = nearest(&d.keyword).map(|n| format!("; did you mean {n}?")).unwrap_or_default();
-                Err(format!("unknown directive {}{hint}", d.keyword))
+                return Err(format!("unknown directive {}{hint}", d.keyword));
             }
         }
+        Ok(())
     }
 
     fn honour(&mut self, d: &Directive) -> Result<(), String> {
-        let raw = |w: &str| (w.to_owned(), d.place.clone());
-        let raws = || d.words.iter().map(|w| raw(w)).collect::<Vec<_>>();
-        let word = d.words.first().map(String::as_str).unwrap_or_default();
-        let flag = || words::yes(word).ok_or_else(|| format!("{} {word}: expected yes or no", d.keyword));
+        let word = d.word();
+        let raw = || (word.to_owned(), d.origin.clone());
+        let is_none = word.eq_ignore_ascii_case("none");
         match d.keyword.as_str() {
-            "hostname" => first(&mut self.hostname, raw(word)),
+            "hostname" => first(&mut self.hostname, raw()),
             "user" => first(&mut self.user, word.to_owned()),
-            "port" => {
-                let port = word.parse::<u16>().ok().filter(|p| *p != 0);
-                first(&mut self.port, port.ok_or_else(|| format!("Port {word}: expected 1 to 65535"))?);
-            }
+            "port" => first(&mut self.port, port(word)?),
+            "tag" => first(&mut self.tag, word.to_owned()),
+            "canonicalizehostname" => first(&mut self.canonicalize, canonicalize(d)?),
+            "canonicaldomains" => first(&mut self.canonical_domains, domains(d)),
+            "canonicalizemaxdots" => first(&mut self.canonical_dots, number(d)?),
+            "canonicalizefallbacklocal" => first(&mut self.canonical_fallback, flag(d)?),
+            "refuseconnection" => first(&mut self.refusal, raw()),
             "addressfamily" => first(&mut self.family, family(word)?),
-            "identityfile" | "identityfile2" if word.eq_ignore_ascii_case("none") => {}
-            "identityfile" | "identityfile2" => self.identities.push(raw(word)),
-            "certificatefile" => self.certificates.push(raw(word)),
-            "identitiesonly" => first(&mut self.identities_only, flag()?),
-            "identityagent" => first(&mut self.agent, (agent(word)?, d.place.clone())),
-            // The first of ProxyJump and ProxyCommand disables the other (readconf.c).
-            "proxycommand" if self.jump.is_some() => {}
-            "proxycommand" if word.eq_ignore_ascii_case("none") => self.jump = Some(Vec::new()),
-            "proxycommand" => {
-                let (jump, unchecked) = jump_and_unchecked(&d.words.join(" "))?;
-                self.jump = Some(jumps(&[jump]));
-                unchecked.iter().for_each(|option| self.not_obeyed(d, option));
-            }
-            "proxyjump" => first(&mut self.jump, jumps(&d.words)),
-            "userknownhostsfile" | "globalknownhostsfile" if d.words.iter().any(|file| file == "/dev/null") => {
+            "bindaddress" => first(&mut self.bind_address, word.to_owned()),
+            "identityfile" | "identityfile2" if is_none => first(&mut self.identities, Vec::new()),
+            "identityfile" | "identityfile2" => add(self.identities.get_or_insert_default(), raw()),
+            "certificatefile" if is_none => {}
+            "certificatefile" => add(&mut self.certificates, raw()),
+            "identitiesonly" => first(&mut self.identities_only, flag(d)?),
+            "identityagent" => first(&mut self.agent, (agent(word), d.origin.clone())),
+            "forwardagent" => first(&mut self.forward_agent, (forwarded_agent(word), d.origin.clone())),
+            "proxycommand" | "proxyjump" if is_none => first(&mut self.proxy, Proxy::Jumps(Vec::new())),
+            "proxycommand" => first(&mut self.proxy, Proxy::Command((d.rest.clone(), d.origin.clone()))),
+            "proxyjump" => first(&mut self.proxy, Proxy::Jumps(jumps(d))),
+            "proxyusefdpass" => first(&mut self.passes_socket, flag(d)?),
+            "userknownhostsfile" | "globalknownhostsfile" if d.words.iter().all(|file| file == "/dev/null") => {
                 self.not_obeyed(d, &format!("{} /dev/null", d.keyword));
             }
-            "userknownhostsfile" => first(&mut self.user_known_hosts, known_hosts(raws())),
-            "globalknownhostsfile" => first(&mut self.global_known_hosts, known_hosts(raws())),
-            "hostkeyalias" => first(&mut self.host_key_alias, raw(word)),
-            "connecttimeout" if word.eq_ignore_ascii_case("none") => {}
-            "connecttimeout" => first(&mut self.connect_timeout, seconds(d, word)?),
-            "serveraliveinterval" => first(&mut self.alive_interval, seconds(d, word)?),
-            "serveralivecountmax" => {
-                let count = word.parse().map_err(|_| format!("{} {word}: expected a number", d.keyword))?;
-                first(&mut self.alive_count, count);
-            }
-            "pubkeyauthentication" => first(&mut self.publickey, !matches!(words::yes(word), Some(false))),
-            "passwordauthentication" => first(&mut self.password, flag()?),
-            "kbdinteractiveauthentication" | "challengeresponseauthentication" | "skeyauthentication" => {
-                first(&mut self.keyboard, flag()?)
-            }
+            "userknownhostsfile" => first(&mut self.user_known_hosts, known_hosts(d)),
+            "globalknownhostsfile" => first(&mut self.global_known_hosts, known_hosts(d)),
+            "hostkeyalias" => first(&mut self.host_key_alias, word.to_ascii_lowercase()),
+            "checkhostip" => first(&mut self.checks_address, flag(d)?),
             "stricthostkeychecking" => self.strict(d, word),
-            "ignoreunknown" => {
-                let lower = d.words.join(",").to_ascii_lowercase();
-                first(&mut self.ignore_unknown, lower.split(',').map(WildMatch::new).collect());
+            "nohostauthenticationforlocalhost" if flag(d)? => self.not_obeyed(d, "NoHostAuthenticationForLocalhost"),
+            "nohostauthenticationforlocalhost" => {}
+            "connecttimeout" if is_none => {}
+            "connecttimeout" => first(&mut self.connect_timeout, seconds(d)?),
+            "serveraliveinterval" => first(&mut self.alive_interval, seconds(d)?),
+            "serveralivecountmax" => first(&mut self.alive_count, number(d)?),
+            "preferredauthentications" => first(&mut self.methods, word.to_owned()),
+            "pubkeyauthentication" => first(&mut self.publickey, words::yes(word) != Some(false)),
+            "passwordauthentication" => first(&mut self.password, flag(d)?),
+            "kbdinteractiveauthentication" | "challengeresponseauthentication" | "skeyauthentication" => {
+                first(&mut self.keyboard, flag(d)?);
             }
+            "numberofpasswordprompts" => first(&mut self.prompts, number(d)?),
+            "gssapiauthentication" => first(&mut self.gssapi, flag(d)?),
+            "gssapikeyexchange" => first(&mut self.gssapi_exchange, flag(d)?),
+            "hostbasedauthentication" => first(&mut self.hostbased, flag(d)?),
+            "pkcs11provider" | "smartcarddevice" => first(&mut self.has_card, !is_none),
+            "controlpath" => first(&mut self.control_path, raw()),
+            "requiredrsasize" | "rsaminsize" => first(&mut self.rsa_bits, number(d)?),
+            "sendenv" => d.words.iter().for_each(|pattern| self.send_variables(pattern)),
+            "setenv" => first(&mut self.set_variables, d.words.clone()),
+            "ignoreunknown" => first(&mut self.ignore_unknown, d.words.join(",").to_ascii_lowercase()),
             other => return Err(format!("unknown directive {other}")),
         }
         Ok(())
+    }
+
+    /// Adds a pattern of `SendEnv`; one that starts with `-` removes earlier ones.
+    fn send_variables(&mut self, pattern: &str) {
+        match pattern.strip_prefix('-') {
+            Some(removed) => self.sent_variables.retain(|earlier| !words::is_listed(earlier, [removed])),
+            None => self.sent_variables.push(pattern.to_owned()),
+        }
     }
 
     /// Checks StrictHostKeyChecking. quorate always uses `yes`, and `ask` has the same effect here, since there is no
@@ -230,7 +293,17 @@ impl HostConfig {
 
     /// Notes a setting that asks to trust any host key.
     fn not_obeyed(&mut self, d: &Directive, what: &str) {
-        self.warnings.push(format!("{}: {what} has no effect: host keys are always checked", d.place));
+        // The static checks name those of the inventory and of ansible.cfg.
+        if d.origin.is_in_file() {
+            self.warn(d, &format!("{what} has no effect: host keys are always checked"));
+        }
+    }
+
+    fn warn(&mut self, d: &Directive, text: &str) {
+        let warning = format!("{}: {text}", d.origin);
+        if !self.warnings.contains(&warning) {
+            self.warnings.push(warning);
+        }
     }
 }
 
@@ -238,116 +311,66 @@ fn first<T>(slot: &mut Option<T>, value: T) {
     slot.get_or_insert(value);
 }
 
-fn seconds(d: &Directive, word: &str) -> Result<Duration, String> {
-    words::time(word).ok_or_else(|| format!("{} {word}: expected a time", d.keyword))
+/// Adds a file unless it is in the list, as it is in the second pass.
+fn add(files: &mut Vec<Raw>, file: Raw) {
+    if files.iter().all(|(known, _)| *known != file.0) {
+        files.push(file);
+    }
 }
 
-fn agent(word: &str) -> Result<Agent, String> {
+fn flag(d: &Directive) -> Result<bool, String> {
+    words::yes(d.word()).ok_or_else(|| format!("{} {}: expected yes or no", d.keyword, d.word()))
+}
+
+fn number(d: &Directive) -> Result<usize, String> {
+    d.word().parse().map_err(|_| format!("{} {}: expected a number", d.keyword, d.word()))
+}
+
+fn seconds(d: &Directive) -> Result<Duration, String> {
+    // OpenSSH keeps times in an int.
+    let time = words::time(d.word()).filter(|time| i32::try_from(time.as_secs()).is_ok());
+    time.ok_or_else(|| format!("{} {}: expected a time", d.keyword, d.word()))
+}
+
+fn port(word: &str) -> Result<u16, String> {
+    let port = word.parse().ok().or_else(|| Machine::port_of(word)).filter(|port| *port != 0);
+    port.ok_or_else(|| format!("`{word}` is not a port: expected 1 to 65535"))
+}
+
+fn canonicalize(d: &Directive) -> Result<Canonicalize, String> {
+    if d.word().eq_ignore_ascii_case("always") {
+        return Ok(Canonicalize::Always);
+    }
+    Ok(if flag(d)? { Canonicalize::Direct } else { Canonicalize::No })
+}
+
+fn domains(d: &Directive) -> Vec<String> {
+    let domains = d.words.iter().map(|domain| domain.trim_end_matches('.').to_ascii_lowercase());
+    domains.filter(|domain| domain != "none").collect()
+}
+
+fn agent(word: &str) -> Agent {
     match word {
-        "none" => Ok(Agent::None),
-        "SSH_AUTH_SOCK" => Ok(Agent::Variable(word.to_owned())),
-        _ if word.starts_with("${") => Ok(Agent::Socket(word.to_owned())),
-        _ => {
-            Ok(word.strip_prefix('$').map_or_else(|| Agent::Socket(word.to_owned()), |v| Agent::Variable(v.to_owned())))
-        }
+        "none" => Agent::None,
+        "SSH_AUTH_SOCK" => Agent::Variable(word.to_owned()),
+        _ if word.starts_with("${") => Agent::Socket(word.to_owned()),
+        _ => word.strip_prefix('$').map_or_else(|| Agent::Socket(word.to_owned()), |v| Agent::Variable(v.to_owned())),
     }
 }
 
-fn jumps(words: &[String]) -> Vec<String> {
-    let list = words.join(" ");
-    if list.eq_ignore_ascii_case(Target::DIRECT) {
-        return Vec::new();
+fn forwarded_agent(word: &str) -> Option<Agent> {
+    match words::yes(word) {
+        Some(true) => None,
+        Some(false) => Some(Agent::None),
+        None => Some(agent(word)),
     }
-    list.split(',').map(|j| j.trim().to_owned()).collect()
 }
 
-fn known_hosts(files: Vec<Raw>) -> Vec<Raw> {
-    files.into_iter().filter(|(f, _)| !f.eq_ignore_ascii_case("none")).collect()
+fn jumps(d: &Directive) -> Vec<String> {
+    d.words.join(" ").split(',').map(|jump| jump.trim().to_owned()).collect()
 }
 
-/// Replaces each `${NAME}` by that environment variable, which must be set (ssh_config(5), ENVIRONMENT VARIABLES).
-pub(super) fn with_variables(word: &str, put: impl Fn(&str) -> String) -> Result<String, String> {
-    let mut out = String::new();
-    let mut rest = word;
-    while let Some((before, after)) = rest.split_once("${") {
-        let (name, behind) = after.split_once('}').ok_or_else(|| format!("{word}: `${{` without `}}`"))?;
-        let value = std::env::var(name).map_err(|_| format!("{word}: the variable {name} is not set"))?;
-        out.push_str(before);
-        out.push_str(&put(&value));
-        rest = behind;
-    }
-    out.push_str(rest);
-    Ok(out)
-}
-
-/// The values for the tokens in a word.
-#[derive(Clone, Debug)]
-pub(crate) struct Tokens<'a> {
-    /// `~` and `%d`.
-    pub(crate) home: &'a Path,
-    /// `%u`.
-    pub(crate) local_user: &'a str,
-    /// `%n`: the name as given.
-    pub(crate) name: &'a str,
-    /// `%h`: the host after `HostName`.
-    pub(crate) host: &'a str,
-    /// `%p`.
-    pub(crate) port: u16,
-    /// `%r`.
-    pub(crate) user: &'a str,
-    /// `%k`: `HostKeyAlias`, if there is one.
-    pub(crate) alias: Option<&'a str>,
-}
-
-impl Tokens<'_> {
-    /// Replaces the tokens in a word.
-    ///
-    /// # Errors
-    /// An unknown token.
-    pub(crate) fn expand(&self, word: &str) -> Result<String, String> {
-        // The value of a variable is not searched for tokens.
-        let word = &with_variables(word, |value| value.replace('%', "%%"))?;
-        let mut out = String::new();
-        let mut chars = word.chars();
-        while let Some(c) = chars.next() {
-            if c != '%' {
-                out.push(c);
-                continue;
-            }
-            match chars.next() {
-                Some('%') => out.push('%'),
-                Some('d') => out.push_str(&self.home.to_string_lossy()),
-                Some('u') => out.push_str(self.local_user),
-                Some('n') => out.push_str(self.name),
-                Some('h') => out.push_str(self.host),
-                Some('p') => out.push_str(&self.port.to_string()),
-                Some('r') => out.push_str(self.user),
-                Some('k') => out.push_str(self.alias.unwrap_or(self.name)),
-                Some('i') => out.push_str(&rustix::process::getuid().as_raw().to_string()),
-                Some(kind @ ('l' | 'L')) => {
-                    let own = rustix::system::uname().nodename().to_string_lossy().into_owned();
-                    out.push_str(if kind == 'L' { own.split('.').next().unwrap_or_default() } else { &own });
-                }
-                other => {
-                    return Err(format!("{word}: unknown token %{}", other.map(String::from).unwrap_or_default()));
-                }
-            }
-        }
-        Ok(out)
-    }
-
-    /// Expands a word to a path: `~/` is the home directory, and a relative path starts from the working directory.
-    ///
-    /// # Errors
-    /// An unknown token, or the home directory of another user.
-    pub(crate) fn path(&self, word: &str) -> Result<PathBuf, String> {
-        let path = match word.strip_prefix("~/") {
-            Some(rest) => return Ok(self.home.join(self.expand(rest)?)),
-            None => self.expand(word)?,
-        };
-        if path.starts_with('~') {
-            return Err(format!("{word}: only ~/ is expanded"));
-        }
-        Ok(PathBuf::from(path))
-    }
+fn known_hosts(d: &Directive) -> Vec<Raw> {
+    let files = d.words.iter().filter(|file| !file.eq_ignore_ascii_case("none") && *file != "/dev/null");
+    files.map(|file| (file.clone(), d.origin.clone())).collect()
 }

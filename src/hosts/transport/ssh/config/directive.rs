@@ -1,4 +1,4 @@
-//! The treatment of each directive of ssh_config(5), OpenSSH 9.9 and Debian's 9.2 (read 2026-12-21).
+//! The treatment of each directive of ssh_config(5): OpenSSH 10.1, and the builds of Debian, Red Hat, SUSE, Apple and HPN.
 
 /// How quorate treats a directive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -9,12 +9,10 @@ pub(crate) enum Treatment {
     Harmless,
     /// Ignored, with a warning.
     Warned,
-    /// Ignored if it is set to this value (its default), otherwise refused.
-    OnlyAs(&'static str),
-    /// A list of algorithms, ignored with a warning, because quorate's own list is fixed and strong; a list that names a broken algorithm is refused.
+    /// A list of algorithms, which limits or extends quorate's own.
     Algorithms,
-    /// Refused: it would change the host or the way of connecting, and quorate does not support it.
-    Refused,
+    /// Only `ssh` itself can obey it, unless it has this value, its default.
+    BySsh(&'static str),
 }
 
 /// Broken algorithms; a list that contains one shows that a host needs it.
@@ -42,10 +40,21 @@ pub(crate) fn broken_in(list: &str) -> Option<&'static str> {
 
 const HONOURED: &[&str] = &[
     "addressfamily",
+    "bindaddress",
+    "canonicaldomains",
+    "canonicalizefallbacklocal",
+    "canonicalizehostname",
+    "canonicalizemaxdots",
     "certificatefile",
     "challengeresponseauthentication",
+    "checkhostip",
     "connecttimeout",
+    "controlpath",
+    "forwardagent",
     "globalknownhostsfile",
+    "gssapiauthentication",
+    "gssapikeyexchange",
+    "hostbasedauthentication",
     "hostkeyalias",
     "hostname",
     "identitiesonly",
@@ -54,36 +63,43 @@ const HONOURED: &[&str] = &[
     "identityfile2",
     "ignoreunknown",
     "kbdinteractiveauthentication",
+    "nohostauthenticationforlocalhost",
+    "numberofpasswordprompts",
     "passwordauthentication",
+    "pkcs11provider",
     "port",
+    "preferredauthentications",
     "proxycommand",
     "proxyjump",
+    "proxyusefdpass",
     "pubkeyauthentication",
+    "refuseconnection",
+    "requiredrsasize",
+    "rsaminsize",
+    "sendenv",
     "serveralivecountmax",
     "serveraliveinterval",
+    "setenv",
     "skeyauthentication",
+    "smartcarddevice",
     "stricthostkeychecking",
+    "tag",
     "user",
     "userknownhostsfile",
 ];
 
-/// Ignored directives: quorate opens no terminal, forwards nothing, multiplexes on its own, speaks only version 2 and writes no known_hosts.
+/// Ignored directives: quorate opens no terminal, multiplexes on its own, speaks only version 2 and writes no known_hosts.
 const HARMLESS: &[&str] = &[
     "addkeystoagent",
     "afstokenpassing",
+    "applemultipath",
     "batchmode",
-    "canonicaldomains",
-    "canonicalizefallbacklocal",
-    "canonicalizemaxdots",
-    "canonicalizepermittedcnames",
-    "checkhostip",
     "cipher",
     "clearallforwardings",
     "compression",
     "compressionlevel",
     "connectionattempts",
     "controlmaster",
-    "controlpath",
     "controlpersist",
     "dsaauthentication",
     "enableescapecommandline",
@@ -93,46 +109,51 @@ const HARMLESS: &[&str] = &[
     "fallbacktorsh",
     "fingerprinthash",
     "forkafterauthentication",
-    "forwardagent",
     "forwardx11",
     "forwardx11timeout",
     "forwardx11trusted",
     "gatewayports",
     "globalknownhostsfile2",
-    "gssapiauthentication",
     "gssapiclientidentity",
     "gssapidelegatecredentials",
-    "gssapikeyexchange",
+    "gssapikexalgorithms",
     "gssapirenewalforcesrekey",
     "gssapiserveridentity",
     "gssapitrustdns",
     "hashknownhosts",
-    "hostbasedauthentication",
+    "hostbasedacceptedalgorithms",
+    "hostbasedkeytypes",
+    "hpnbuffersize",
+    "hpndisabled",
     "ipqos",
     "kbdinteractivedevices",
     "keepalive",
     "kerberosauthentication",
     "kerberostgtpassing",
+    "kexdhmin",
     "loglevel",
     "logverbose",
-    "numberofpasswordprompts",
+    "noneenabled",
+    "nonemacenabled",
+    "noneswitch",
     "obscurekeystroketiming",
+    "permitlocalcommand",
     "permitremoteopen",
-    "preferredauthentications",
     "protocol",
     "protocolkeepalives",
     "rekeylimit",
     "requesttty",
-    "requiredrsasize",
     "rhostsauthentication",
     "rhostsrsaauthentication",
     "rsaauthentication",
+    "securitykeyprovider",
     "setuptimeout",
     "streamlocalbindmask",
     "streamlocalbindunlink",
     "syslogfacility",
-    "tag",
     "tcpkeepalive",
+    "tcprcvbuf",
+    "tcprcvbufpoll",
     "tisauthentication",
     "tunneldevice",
     "updatehostkeys",
@@ -150,16 +171,14 @@ const HARMLESS: &[&str] = &[
 ];
 
 const WARNED: &[&str] = &[
+    "canonicalizepermittedcnames",
     "channeltimeout",
     "dynamicforward",
     "localcommand",
     "localforward",
-    "permitlocalcommand",
     "remotecommand",
     "remoteforward",
-    "sendenv",
     "sessiontype",
-    "setenv",
     "stdinnull",
     "tunnel",
 ];
@@ -167,9 +186,6 @@ const WARNED: &[&str] = &[
 const ALGORITHMS: &[&str] = &[
     "casignaturealgorithms",
     "ciphers",
-    "gssapikexalgorithms",
-    "hostbasedacceptedalgorithms",
-    "hostbasedkeytypes",
     "hostkeyalgorithms",
     "kexalgorithms",
     "macs",
@@ -177,38 +193,23 @@ const ALGORITHMS: &[&str] = &[
     "pubkeyacceptedkeytypes",
 ];
 
-const ONLY_AS: &[(&str, &str)] = &[
-    ("canonicalizehostname", "no"),
-    ("knownhostscommand", "none"),
-    ("nohostauthenticationforlocalhost", "no"),
-    ("pkcs11provider", "none"),
-    ("proxyusefdpass", "no"),
-    ("revokedhostkeys", "none"),
-];
+const BY_SSH: &[&str] = &["bindinterface", "knownhostscommand", "revokedhostkeys"];
 
-const REFUSED: &[&str] =
-    &["bindaddress", "bindinterface", "refuseconnection", "securitykeyprovider", "smartcarddevice"];
+const LISTS: [(&[&str], Treatment); 5] = [
+    (HONOURED, Treatment::Honoured),
+    (HARMLESS, Treatment::Harmless),
+    (WARNED, Treatment::Warned),
+    (ALGORITHMS, Treatment::Algorithms),
+    (BY_SSH, Treatment::BySsh("none")),
+];
 
 /// Returns the treatment of a directive; nothing if the word is not a directive.
 pub(crate) fn treatment(keyword: &str) -> Option<Treatment> {
-    let lists = [
-        (HONOURED, Treatment::Honoured),
-        (HARMLESS, Treatment::Harmless),
-        (WARNED, Treatment::Warned),
-        (ALGORITHMS, Treatment::Algorithms),
-        (REFUSED, Treatment::Refused),
-    ];
-    let listed = lists.into_iter().find(|(names, _)| names.contains(&keyword)).map(|(_, t)| t);
-    listed.or_else(|| ONLY_AS.iter().find(|(name, _)| *name == keyword).map(|(_, value)| Treatment::OnlyAs(value)))
+    LISTS.into_iter().find(|(names, _)| names.contains(&keyword)).map(|(_, treatment)| treatment)
 }
 
 /// Returns the known directive that is closest to a misspelt one.
 pub(super) fn nearest(keyword: &str) -> Option<&'static str> {
-    let names = [HONOURED, HARMLESS, WARNED, ALGORITHMS, REFUSED].concat();
-    names
-        .into_iter()
-        .map(|n| (strsim::damerau_levenshtein(n, keyword), n))
-        .filter(|(d, _)| *d <= 2)
-        .min()
-        .map(|(_, n)| n)
+    let names = LISTS.into_iter().flat_map(|(names, _)| names.iter().copied());
+    names.map(|n| (strsim::damerau_levenshtein(n, keyword), n)).filter(|(d, _)| *d <= 2).min().map(|(_, n)| n)
 }

@@ -1,4 +1,4 @@
-//! Reads the files and their includes into one list of directives, each with the `Host` lines above it.
+//! Reads the files and their includes into directives, and the `Host` and `Match` lines between them.
 
 use std::fmt;
 use std::io::Read as _;
@@ -6,10 +6,9 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use wildmatch::WildMatch;
-
-use super::apply::with_variables;
-use super::words;
+use super::conditions::Conditions;
+use super::tokens::{at_home, with_variables};
+use super::words::{self, Line};
 
 /// The maximum size of one file in bytes. The largest known ssh_config files have some 100 KB; a device or a log named by mistake is larger.
 const FILE_CAP: u64 = 1024 * 1024;
@@ -18,66 +17,82 @@ const DEPTH: usize = 16;
 /// The maximum number of files; it stops a glob that matches a whole disk.
 const FILES: usize = 1000;
 
-/// A line of a file; shown as `path:line`.
+/// Where a setting is written: `path:line`, or the name of a variable with options.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct FileLine {
-    path: Arc<Path>,
-    line: usize,
+pub(crate) struct Origin {
+    name: Arc<str>,
+    line: Option<usize>,
 }
 
-impl fmt::Display for FileLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.path.display(), self.line)
+impl Origin {
+    /// Returns an origin that has no lines.
+    pub(crate) fn named(name: &str) -> Self {
+        Self { name: Arc::from(name), line: None }
+    }
+
+    /// Whether it is a line of ssh_config.
+    pub(crate) const fn is_in_file(&self) -> bool {
+        self.line.is_some()
     }
 }
 
-/// One directive.
+impl fmt::Display for Origin {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name)?;
+        self.line.map_or(Ok(()), |line| write!(f, ":{line}"))
+    }
+}
+
+/// One directive of a file, or one option of ssh(1).
 #[derive(Clone, Debug)]
-pub(super) struct Directive {
+pub(crate) struct Directive {
     /// The keyword in lower case.
-    pub(super) keyword: String,
-    /// The words after the keyword.
-    pub(super) words: Vec<String>,
-    /// The file and line of the directive.
-    pub(super) place: FileLine,
-    /// The `Host` lines that the directive is under, including those of each file; all must match.
-    scope: Vec<Arc<Patterns>>,
-    /// Whether the directive is under `Match final`, which counts only after all others.
-    last: bool,
+    pub(crate) keyword: String,
+    /// The words after the keyword; there is at least one.
+    pub(crate) words: Vec<String>,
+    /// The text after the keyword, as it is written.
+    pub(crate) rest: String,
+    pub(crate) origin: Origin,
 }
 
 impl Directive {
-    /// Whether the directive applies to this host, named as on the command line of `ssh`.
-    pub(super) fn applies(&self, host: &str) -> bool {
-        self.scope.iter().all(|p| p.matches(host))
+    /// Parses a line; returns nothing for an empty line or a comment.
+    ///
+    /// # Errors
+    /// What is wrong with the line.
+    pub(crate) fn parse(line: &str, origin: &Origin) -> Result<Option<Self>, String> {
+        match words::split(line)? {
+            None => Ok(None),
+            Some(Line { keyword, words, .. }) if words.is_empty() => Err(format!("{keyword} without a value")),
+            Some(Line { keyword, words, rest }) => Ok(Some(Self { keyword, words, rest, origin: origin.clone() })),
+        }
+    }
+
+    /// Returns the first word after the keyword.
+    pub(crate) fn word(&self) -> &str {
+        self.words.first().map_or("", String::as_str)
     }
 }
 
-/// The patterns of a `Host` line.
+/// A line of a file.
 #[derive(Debug)]
-struct Patterns(Vec<(bool, WildMatch)>);
-
-impl Patterns {
-    fn of(words: &[String]) -> Self {
-        let pattern = |w: &String| match w.strip_prefix('!') {
-            Some(rest) => (true, WildMatch::new(rest)),
-            None => (false, WildMatch::new(w)),
-        };
-        Self(words.iter().map(pattern).collect())
-    }
-
-    /// Whether a pattern matches and no negated pattern does.
-    fn matches(&self, host: &str) -> bool {
-        let mut hits = self.0.iter().filter(|(_, p)| p.matches(host)).peekable();
-        hits.peek().is_some() && !hits.any(|(negated, _)| *negated)
-    }
+pub(super) enum Entry {
+    Directive(Directive),
+    /// A `Host` line with its patterns, which decides about the lines up to the next `Host` or `Match` in its file.
+    Host(Vec<String>),
+    /// A `Match` line, which does the same.
+    Match(Conditions, Origin),
+    /// The lines of an included file.
+    File(Vec<Entry>),
 }
 
-/// All directives of the files, which are read for every host.
+/// All lines of the files, which are read for every host.
 #[derive(Debug, Default)]
 pub(crate) struct Files {
-    /// In the order in which OpenSSH reads them; the first value wins.
-    pub(super) directives: Vec<Directive>,
+    /// In the order in which OpenSSH reads them.
+    pub(super) entries: Vec<Entry>,
+    /// Whether a `Match final` asks for a second pass.
+    pub(super) has_final: bool,
     read: usize,
     /// Whether the operator named the file.
     asked_for: bool,
@@ -89,38 +104,21 @@ impl Files {
     /// # Errors
     /// What is wrong, with `path:line`.
     pub(crate) fn read(given: Option<&Path>, home: &Path) -> Result<Self, String> {
-        let mut files = Self::default();
-        let user_base = home.join(".ssh");
-        match given {
-            Some(path) if [Path::new("none"), Path::new("/dev/null")].contains(&path) => {}
-            Some(path) => {
-                files.asked_for = true;
-                files.file(path, &user_base, home, &[], 0)?;
-            }
-            None => {
-                let system = Path::new("/etc/ssh");
-                for (path, base) in
-                    [(user_base.join("config"), user_base.as_path()), (system.join("ssh_config"), system)]
-                {
-                    if path.exists() {
-                        files.file(&path, base, home, &[], 0)?;
-                    }
-                }
-            }
+        let mut files = Self { asked_for: given.is_some(), ..Self::default() };
+        let (user, system) = (home.join(".ssh"), Path::new("/etc/ssh"));
+        let paths = match given {
+            Some(path) if [Path::new("none"), Path::new("/dev/null")].contains(&path) => Vec::new(),
+            Some(path) => vec![(path.to_owned(), user.as_path())],
+            None => vec![(user.join("config"), user.as_path()), (system.join("ssh_config"), system)],
+        };
+        for (path, base) in paths.into_iter().filter(|(path, _)| given.is_some() || path.exists()) {
+            let file = files.file(&path, base, home, 0)?;
+            files.entries.push(file);
         }
-        // ssh reads the files a second time for `Match final`; earlier values still win.
-        files.directives.sort_by_key(|directive| directive.last);
         Ok(files)
     }
 
-    fn file(
-        &mut self,
-        path: &Path,
-        base: &Path,
-        home: &Path,
-        outer: &[Arc<Patterns>],
-        depth: usize,
-    ) -> Result<(), String> {
+    fn file(&mut self, path: &Path, base: &Path, home: &Path, depth: usize) -> Result<Entry, String> {
         if depth > DEPTH {
             return Err(format!("{}: more than {DEPTH} files include each other", path.display()));
         }
@@ -128,60 +126,43 @@ impl Files {
         if self.read > FILES {
             return Err(format!("{}: more than {FILES} configuration files", path.display()));
         }
-        let text = text(path, self.asked_for)?;
-        let shared: Arc<Path> = Arc::from(path);
-        let (mut scope, mut last) = (outer.to_vec(), false);
-        for (index, line) in text.lines().enumerate() {
-            let place = FileLine { path: Arc::clone(&shared), line: index + 1 };
-            let Some((keyword, words)) = words::split(line).map_err(|e| format!("{place}: {e}"))? else { continue };
-            match (keyword.as_str(), words.as_slice()) {
-                (_, []) => return Err(format!("{place}: {keyword} without a value")),
-                ("host", patterns) => {
-                    (scope, last) = (outer.to_vec(), false);
-                    scope.push(Arc::new(Patterns::of(patterns)));
+        let name: Arc<str> = Arc::from(path.to_string_lossy());
+        let mut entries = Vec::new();
+        for (index, line) in text(path, self.asked_for)?.lines().enumerate() {
+            let origin = Origin { name: Arc::clone(&name), line: Some(index + 1) };
+            let here = |why: String| format!("{origin}: {why}");
+            let Some(directive) = Directive::parse(line, &origin).map_err(here)? else { continue };
+            match directive.keyword.as_str() {
+                "host" => entries.push(Entry::Host(directive.words)),
+                "match" => {
+                    let conditions = Conditions::parse(&directive.words).map_err(here)?;
+                    self.has_final |= conditions.has_final();
+                    entries.push(Entry::Match(conditions, origin));
                 }
-                ("match", [all]) if all.eq_ignore_ascii_case("all") => (scope, last) = (outer.to_vec(), false),
-                // Red Hat's own file starts with this.
-                ("match", [first, all]) if is_final(first) && all.eq_ignore_ascii_case("all") => {
-                    (scope, last) = (outer.to_vec(), true);
-                }
-                ("match", _) => {
-                    return Err(format!(
-                        "{place}: Match is not supported (only `Match all` and `Match final all`); use Host, or name another file with -F"
-                    ));
-                }
-                ("include", patterns) => {
-                    for pattern in patterns {
-                        for included in included(pattern, base, home).map_err(|e| format!("{place}: {e}"))? {
-                            self.file(&included, base, home, &scope, depth + 1)
-                                .map_err(|e| format!("{e}\n  included at {place}"))?;
+                "include" => {
+                    for pattern in &directive.words {
+                        for path in included(pattern, base, home).map_err(here)? {
+                            let file = self.file(&path, base, home, depth + 1);
+                            entries.push(file.map_err(|e| format!("{e}\n  included at {origin}"))?);
                         }
                     }
                 }
-                _ => self.directives.push(Directive { keyword, words, place, scope: scope.clone(), last }),
+                _ => entries.push(Entry::Directive(directive)),
             }
         }
-        Ok(())
+        Ok(Entry::File(entries))
     }
-}
-
-fn is_final(word: &str) -> bool {
-    word.eq_ignore_ascii_case("final")
 }
 
 /// Returns the files that an `Include` names, sorted by name.
 fn included(pattern: &str, base: &Path, home: &Path) -> Result<Vec<PathBuf>, String> {
     let pattern = &with_variables(pattern, str::to_owned).map_err(|e| format!("Include {e}"))?;
-    let path = match pattern.strip_prefix("~/") {
-        Some(rest) => home.join(rest),
-        None if pattern.starts_with('~') => return Err(format!("Include {pattern}: only ~/ is expanded")),
-        None => base.join(pattern),
-    };
-    // As in glob(3), `*` does not match an editor's `.config.swp`. `ssh` reads nothing from a folder.
+    let path = base.join(at_home(pattern, home).map_err(|e| format!("Include {e}"))?);
+    // As in glob(3), `*` does not match an editor's `.config.swp`. `ssh` reads nothing from a folder, or from a link that leads nowhere.
     let visible = glob::MatchOptions { require_literal_leading_dot: true, ..glob::MatchOptions::new() };
     let fault = |e: &dyn fmt::Display| format!("Include {pattern}: {e}");
     let paths = glob::glob_with(&path.to_string_lossy(), visible).map_err(|e| fault(&e))?;
-    let files = paths.filter(|path| !path.as_ref().is_ok_and(|path| path.is_dir()));
+    let files = paths.filter(|path| !path.as_ref().is_ok_and(|path| path.is_dir() || !path.exists()));
     files.take(FILES + 1).map(|path| path.map_err(|e| fault(&e))).collect()
 }
 
@@ -205,10 +186,14 @@ fn text(path: &Path, asked_for: bool) -> Result<String, String> {
         return Err(fault(&format!("owned by uid {}, neither you nor root, so it is not trusted", meta.uid())));
     }
     let file = std::fs::File::open(path).map_err(|e| fault(&e))?;
-    let mut text = String::new();
-    file.take(FILE_CAP + 1).read_to_string(&mut text).map_err(|e| fault(&e))?;
-    if text.len() as u64 > FILE_CAP {
+    let mut bytes = Vec::new();
+    file.take(FILE_CAP + 1).read_to_end(&mut bytes).map_err(|e| fault(&e))?;
+    if bytes.len() as u64 > FILE_CAP {
         return Err(fault(&format!("larger than {FILE_CAP} bytes")));
     }
-    Ok(text)
+    if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") {
+        return Err(fault(&"the file is in UTF-16; save it as UTF-8"));
+    }
+    // `ssh` takes comments in any encoding.
+    Ok(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
 }

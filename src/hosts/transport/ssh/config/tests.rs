@@ -1,10 +1,13 @@
-//! Tests with whole files: the settings for a host, compared with those of `ssh -G`.
+//! Tests with whole files. `route/tests/like_ssh.rs` compares the results with those of `ssh -G`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
+use std::sync::Arc;
 use std::time::Duration;
+
+use proptest::prelude::*;
 
 use super::*;
 
@@ -26,7 +29,11 @@ fn read(home: &Path) -> Result<Files, String> {
 
 fn host(text: &str, name: &str) -> Result<HostConfig, String> {
     let home = home(&[("config", text)]);
-    read(home.path())?.host(name)
+    settings(home.path(), name)
+}
+
+fn settings(home: &Path, name: &str) -> Result<HostConfig, String> {
+    Wanted { name, files: &[Arc::new(read(home)?)], ..Wanted::default() }.settings(&Machine::new(home.to_owned()))
 }
 
 #[test]
@@ -35,7 +42,7 @@ fn the_first_setting_wins_and_key_files_accumulate() {
                 Host *\n  Port 1\n  User nobody\n  ConnectTimeout 1m\n  ServerAliveInterval=7\n  ServerAliveCountMax 2\n";
     let config = host(text, "etcd1").expect("well formed");
     assert_eq!((config.user.as_deref(), config.port), (Some("root"), Some(2222)));
-    let files: Vec<_> = config.identities.iter().map(|(word, _)| word.as_str()).collect();
+    let files: Vec<_> = config.identities.iter().flatten().map(|(word, _)| word.as_str()).collect();
     assert_eq!(files, ["~/a", "~/b c"]);
     assert_eq!(config.connect_timeout, Some(Duration::from_secs(60)));
     assert_eq!((config.alive_interval, config.alive_count), (Some(Duration::from_secs(7)), Some(2)));
@@ -50,33 +57,22 @@ fn includes_stay_under_the_host_line_above_them() {
         ("part-1", "User ops\nHost etcd2\n  Port 7\n"),
         ("part-2", "Port 5\n"),
     ]);
-    let files = read(home.path()).expect("well formed");
-    let one = files.host("etcd1").expect("well formed");
+    let one = settings(home.path(), "etcd1").expect("well formed");
     assert_eq!((one.user.as_deref(), one.port), (Some("ops"), Some(5)));
-    let two = files.host("etcd2").expect("well formed");
+    let two = settings(home.path(), "etcd2").expect("well formed");
     assert_eq!((two.user.as_deref(), two.port), (None, Some(9)));
 }
 
 #[test]
-fn refuses_unsupported_ssh_options_by_name_and_line() {
+fn refuses_what_ssh_refuses_by_name_and_line() {
     for (line, name) in [
-        ("ProxyCommand nc %h %p", "ProxyJump HOST"),
-        ("ProxyCommand ssh -i key -W %h:%p bastion", "`-i`"),
-        ("RefuseConnection \"moved\"", "refuseconnection"),
-        ("CanonicalizeHostname yes", "canonicalizehostname"),
-        ("KnownHostsCommand /bin/x", "knownhostscommand"),
-        ("PKCS11Provider ./evil.so", "pkcs11provider"),
-        ("SecurityKeyProvider ./evil.so", "securitykeyprovider"),
-        ("RevokedHostKeys /etc/revoked", "revokedhostkeys"),
-        ("BindAddress 10.0.0.1", "bindaddress"),
+        ("RefuseConnection \"moved\"", "RefuseConnection: moved"),
         ("AddressFamily inet5", "any, inet or inet6"),
-        ("NoHostAuthenticationForLocalhost yes", "nohostauthenticationforlocalhost"),
-        ("Match exec \"touch /tmp/p\"", "Match"),
-        ("Match host x", "Match"),
-        ("Ciphers 3des-cbc", "3des-cbc"),
-        ("Ciphers none", "none"),
-        ("HostKeyAlgorithms +ssh-dss", "ssh-dss"),
-        ("MACs hmac-md5", "hmac-md5"),
+        ("Match hots x", "Match hots"),
+        ("Match host", "needs a value"),
+        ("Match localnetwork 10.0.0.0/33", "expected a network"),
+        ("Match exec \"kill -9 $$\"", "ended by"),
+        ("ConnectTimeout 99999999999999", "expected a time"),
         ("Prot 22", "did you mean port"),
         ("Port 0", "1 to 65535"),
         ("Port", "without a value"),
@@ -96,7 +92,7 @@ fn settings_that_trust_any_host_key_are_named_and_not_obeyed() {
         ("StrictHostKeyChecking accept-new", "StrictHostKeyChecking accept-new"),
         ("UserKnownHostsFile /dev/null", "userknownhostsfile /dev/null"),
         ("GlobalKnownHostsFile /dev/null", "globalknownhostsfile /dev/null"),
-        ("ProxyCommand ssh -o StrictHostKeyChecking=no -W %h:%p bastion", "-o StrictHostKeyChecking"),
+        ("NoHostAuthenticationForLocalhost yes", "NoHostAuthenticationForLocalhost"),
     ] {
         let config = host(&format!("# first\n{line}\n"), "etcd1").expect(line);
         let [warning] = config.warnings.as_slice() else { panic!("{line}: {:?}", config.warnings) };
@@ -123,18 +119,72 @@ fn ssh_options_for_other_hosts_are_ignored() {
     ] {
         assert!(host(text, "etcd1").is_ok(), "{text}");
     }
-    // ProxyCommand none comes first, so a later ProxyJump does not count (readconf.c).
-    assert_eq!(host("ProxyCommand none\nProxyJump bastion\n", "x").expect("well formed").jump, Some(Vec::new()));
 }
 
 #[test]
-fn a_proxy_command_through_ssh_is_a_jump_host_and_the_first_of_both_wins() {
-    let jump = |text: &str| host(text, "etcd1").expect("well formed").jump;
-    assert_eq!(
-        jump("ProxyCommand ssh -q -W %h:%p ops@bastion\nProxyJump other\n"),
-        Some(vec!["ops@bastion".to_owned()])
+fn the_first_of_proxy_jump_and_proxy_command_wins() {
+    let proxy = |text: &str| host(text, "etcd1").expect("well formed").proxy.expect("a proxy");
+    assert!(
+        matches!(proxy("ProxyCommand nc '%h' %p\nProxyJump other\n"), Proxy::Command((text, _)) if text == "nc '%h' %p")
     );
-    assert_eq!(jump("ProxyJump other\nProxyCommand ssh -W %h:%p bastion\n"), Some(vec!["other".to_owned()]));
+    assert_eq!(proxy("ProxyJump other\nProxyCommand ssh -W %h:%p bastion\n"), Proxy::Jumps(vec!["other".to_owned()]));
+    assert_eq!(proxy("ProxyCommand none\nProxyJump bastion\n"), Proxy::Jumps(Vec::new()));
+}
+
+#[test]
+fn a_command_runs_once_and_only_if_the_conditions_before_it_hold() {
+    let home = home(&[(
+        "config",
+        "Match host other exec \"echo no >>%d/ran\"\nMatch exec \"echo %n >>%d/ran\"\n  Port 2\nMatch final\n",
+    )]);
+    assert_eq!(settings(home.path(), "etcd1").expect("well formed").port, Some(2));
+    assert_eq!(fs::read_to_string(home.path().join("ran")).expect("a file"), "etcd1\n");
+}
+
+#[test]
+fn conditions_of_newer_releases_work() {
+    for (line, port) in [
+        ("Tag blue\nMatch tagged red,bl*", Some(2)),
+        ("Match tagged blue", None),
+        ("Match localnetwork 127.0.0.0/8,2001:db8::/32", Some(2)),
+        ("Match !localnetwork 127.0.0.0/8", None),
+        ("Match sessiontype exec host=etcd?", Some(2)),
+        ("Match sessiontype shell", None),
+        ("Match command rsync*", None),
+    ] {
+        assert_eq!(host(&format!("{line}\n  Port 2\n"), "etcd1").expect(line).port, port, "{line}");
+    }
+}
+
+#[test]
+fn red_hats_former_name_for_the_size_of_keys_counts() {
+    assert_eq!(host("RSAMinSize 2048\nRequiredRSASize 4096\n", "etcd1").expect("well formed").rsa_bits, Some(2048));
+}
+
+#[test]
+fn a_file_as_people_save_it_reads_like_a_clean_one() {
+    let home = home(&[("config", "")]);
+    let path = home.path().join(".ssh/config");
+    for bytes in
+        [&b"\xef\xbb\xbfHost etcd1\r\n\r\n\tPORT = 2\r\n"[..], b"# J\xfcrgen's\nHost etcd1\n Port 2 # f\xfcr etcd"]
+    {
+        fs::write(&path, bytes).expect("a file");
+        assert_eq!(settings(home.path(), "etcd1").expect("well formed").port, Some(2));
+    }
+    fs::write(&path, b"\xff\xfeH\0o\0").expect("a file");
+    assert!(settings(home.path(), "etcd1").expect_err("not text").contains("UTF-16"));
+}
+
+proptest! {
+    #[test]
+    fn any_line_is_read_without_a_panic(
+        keyword in "Host|Match|Port|HostName|User|IdentityFile|ProxyJump|Ciphers|SendEnv|ConnectTimeout|ForwardAgent",
+        rest in r#"((host|final|all|user|localnetwork|none|[%$~!*?,=:@/ "'\\{}\[\]-]|[0-9]{1,12}|\PC) ?){0,8}"#,
+    ) {
+        if let Err(error) = host(&format!("{keyword} {rest}\n"), "etcd1") {
+            prop_assert!(!error.is_empty());
+        }
+    }
 }
 
 #[test]
@@ -161,10 +211,10 @@ fn every_directive_of_the_ssh_of_this_machine_is_known() {
 
 #[test]
 fn reports_what_it_skips() {
-    let config =
-        host("SendEnv *\nSetEnv LD_PRELOAD=/x\nKexAlgorithms curve25519-sha256\n", "etcd1").expect("well formed");
-    assert_eq!(config.warnings.len(), 3);
-    assert!(config.warnings[0].contains("config:1: sendenv is not used"), "{:?}", config.warnings);
+    let config = host("RemoteForward 3128 proxy:3128\nRemoteCommand tmux\nTunnel no\nMatch final\n", "etcd1")
+        .expect("well formed");
+    assert_eq!(config.warnings.len(), 2);
+    assert!(config.warnings[0].contains("config:1: remoteforward is not used"), "{:?}", config.warnings);
     let debian =
         host("SendEnv LANG LC_*\nHashKnownHosts yes\nGSSAPIAuthentication yes\n", "etcd1").expect("well formed");
     assert!(debian.warnings.is_empty(), "{:?}", debian.warnings);
@@ -207,6 +257,7 @@ fn tokens_and_the_home_directory_are_expanded() {
         port: 22,
         user: "r",
         alias: None,
+        jump: "",
     };
     assert_eq!(tokens.path("~/.ssh/%r@%h-%u%%").map(|p| p.display().to_string()), Ok("/home/ops/.ssh/r@h-me%".into()));
     assert_eq!(tokens.expand("%d/%n:%p").as_deref(), Ok("/home/ops/n:22"));
@@ -217,53 +268,6 @@ fn tokens_and_the_home_directory_are_expanded() {
     for bad in ["%x", "%", "${NOT_SET_ANYWHERE}/x", "${PATH"] {
         assert!(tokens.expand(bad).is_err(), "{bad}");
     }
-    assert!(tokens.path("~root/x").is_err());
-}
-
-/// Returns the values of a keyword in the output of `ssh -G`.
-fn value<'a>(output: &'a str, keyword: &str) -> Vec<&'a str> {
-    output.lines().filter_map(|l| l.strip_prefix(keyword)?.strip_prefix(' ')).collect()
-}
-
-#[test]
-fn ssh_itself_reads_the_files_the_same_way() {
-    let text = "# comment\nHost etcd1 etcd2\n\tUser = ops\n  IdentityFile ~/.ssh/one\nHost !etcd2 etcd*\n  Port=2222\n  ProxyJump ops@bastion:2200,inner\n\
-                Host *\n  User \"nobody\"\n  Port 2200\n  IdentityFile '~/.ssh/t w o'\n  HostName %h.example.org\n  HostKeyAlias alias-x # why\n\
-                  ServerAliveInterval 1m\n  ServerAliveCountMax 4\n  ConnectTimeout 1h\n  IdentitiesOnly yes\n  Include extra\n\
-                Host nowhere\n  Port 1\n";
-    let home = home(&[("config", text), ("extra", "UserKnownHostsFile /etc/kh1 /etc/kh2\nHost etcd3\n  User third\n")]);
-    // `ssh` looks for relative includes in the home directory of the password file, so the test gives the full path.
-    let config = home.path().join(".ssh/config");
-    let include = format!("Include {}", home.path().join(".ssh/extra").display());
-    fs::write(&config, text.replace("Include extra", &include)).expect("a file");
-    let files = read(home.path()).expect("well formed");
-    for name in ["etcd1", "etcd2", "etcd3", "other"] {
-        let Ok(output) = Command::new("ssh").arg("-G").arg("-F").arg(&config).arg(name).output() else {
-            return; // no OpenSSH on this machine
-        };
-        let said = String::from_utf8(output.stdout).expect("text");
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        let ours = files.host(name).expect("well formed");
-        assert_eq!(value(&said, "user"), [ours.user.as_deref().unwrap_or_default()], "{name}");
-        assert_eq!(value(&said, "port"), [ours.port.unwrap_or(22).to_string()], "{name}");
-        assert_eq!(
-            value(&said, "identityfile"),
-            ours.identities.iter().map(|(w, _)| w.as_str()).collect::<Vec<_>>(),
-            "{name}"
-        );
-        assert_eq!(value(&said, "proxyjump"), ours.jump.map(|j| j.join(",")).into_iter().collect::<Vec<_>>(), "{name}");
-        assert_eq!(value(&said, "hostkeyalias"), [ours.host_key_alias.map(|(w, _)| w).unwrap_or_default()], "{name}");
-        let seconds = |d: Option<Duration>| d.map(|d| d.as_secs().to_string()).unwrap_or_default();
-        assert_eq!(value(&said, "serveraliveinterval"), [seconds(ours.alive_interval)], "{name}");
-        assert_eq!(value(&said, "connecttimeout"), [seconds(ours.connect_timeout)], "{name}");
-        assert_eq!(value(&said, "serveralivecountmax"), [ours.alive_count.unwrap_or(3).to_string()], "{name}");
-        assert_eq!(
-            value(&said, "identitiesonly"),
-            [if ours.identities_only == Some(true) { "yes" } else { "no" }],
-            "{name}"
-        );
-        assert_eq!(value(&said, "hostname"), [format!("{name}.example.org")], "{name}");
-        let known: Vec<_> = ours.user_known_hosts.into_iter().flatten().map(|(w, _)| w).collect();
-        assert_eq!(value(&said, "userknownhostsfile"), [known.join(" ")], "{name}");
-    }
+    assert_eq!(tokens.path("~root/x"), Ok("/root/x".into()));
+    assert!(tokens.path("~nobody-at-all/x").is_err());
 }

@@ -2,13 +2,26 @@
 
 use std::time::Duration;
 
-/// Returns the keyword in lower case and its arguments; nothing for an empty line or a comment.
+use wildmatch::WildMatch;
+
+/// A line that is not empty or a comment.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Line {
+    /// The keyword in lower case.
+    pub(crate) keyword: String,
+    /// The words after the keyword.
+    pub(crate) words: Vec<String>,
+    /// The text after the keyword with its quotes, as a command needs it.
+    pub(crate) rest: String,
+}
+
+/// Parses a line; returns nothing for an empty line or a comment.
 ///
 /// `Keyword value`, `Keyword=value` and `Keyword = value` are the same (ssh_config(5)); quotes and backslashes work as in OpenSSH's `argv_split`.
 ///
 /// # Errors
 /// The reason why the line is invalid.
-pub(super) fn split(line: &str) -> Result<Option<(String, Vec<String>)>, String> {
+pub(crate) fn split(line: &str) -> Result<Option<Line>, String> {
     let line = line.trim_matches([' ', '\t', '\r', '\u{c}']);
     if line.is_empty() || line.starts_with('#') {
         return Ok(None);
@@ -19,8 +32,8 @@ pub(super) fn split(line: &str) -> Result<Option<(String, Vec<String>)>, String>
     let end = line.find([' ', '\t', '=']).unwrap_or(line.len());
     let (keyword, rest) = line.split_at(end);
     let rest = rest.trim_start();
-    let rest = rest.strip_prefix('=').unwrap_or(rest);
-    Ok(Some((keyword.to_ascii_lowercase(), arguments(rest)?)))
+    let rest = rest.strip_prefix('=').unwrap_or(rest).trim_start();
+    Ok(Some(Line { keyword: keyword.to_ascii_lowercase(), words: arguments(rest)?, rest: rest.to_owned() }))
 }
 
 fn arguments(rest: &str) -> Result<Vec<String>, String> {
@@ -86,6 +99,28 @@ pub(super) fn time(word: &str) -> Option<Duration> {
     Some(Duration::from_secs(total))
 }
 
+/// Returns a word in the quotes that [`split`] removes.
+pub(crate) fn quoted(word: &str) -> String {
+    format!("\"{}\"", word.replace('\\', r"\\").replace('"', "\\\""))
+}
+
+/// Whether the name matches one of the patterns, and none of those that start with `!`.
+pub(crate) fn is_listed<'p>(name: &str, patterns: impl IntoIterator<Item = &'p str>) -> bool {
+    let mut is_found = false;
+    for pattern in patterns {
+        match pattern.strip_prefix('!') {
+            Some(negated) if matches(negated, name) => return false,
+            Some(_) => {}
+            None => is_found |= matches(pattern, name),
+        }
+    }
+    is_found
+}
+
+fn matches(pattern: &str, name: &str) -> bool {
+    if pattern.contains(['*', '?']) { WildMatch::new(pattern).matches(name) } else { pattern == name }
+}
+
 /// Parses `yes` and `no`, as OpenSSH spells them.
 pub(super) fn yes(word: &str) -> Option<bool> {
     match word.to_ascii_lowercase().as_str() {
@@ -100,13 +135,14 @@ mod tests {
     use super::*;
 
     fn words(line: &str) -> Vec<String> {
-        split(line).expect("well formed").map(|(_, words)| words).unwrap_or_default()
+        split(line).expect("well formed").map(|line| line.words).unwrap_or_default()
     }
 
     #[test]
     fn options_are_separated_by_an_equals_sign_or_blanks() {
         for line in ["Port 22", "Port=22", "port = 22", "\tPORT\t22 # why", "Port =22"] {
-            assert_eq!(split(line), Ok(Some(("port".into(), vec!["22".into()]))), "{line}");
+            let found = split(line).expect(line).expect(line);
+            assert_eq!((found.keyword.as_str(), found.words), ("port", vec!["22".to_owned()]), "{line}");
         }
     }
 

@@ -31,7 +31,7 @@ fn names_match_whole_in_any_case_and_with_their_port() {
         ("ETCD1", "etcd1", 22, true),
         ("etcd1,10.0.0.1", "10.0.0.1", 22, true),
         ("etcd1", "etcd11", 22, false),
-        ("etcd1", "etcd1", 2222, false),
+        ("etcd1", "etcd1", 2222, true),
         ("[etcd1]:2222", "etcd1", 2222, true),
         ("[etcd1]:2222", "etcd1", 22, false),
         ("etcd*", "etcd1", 22, true),

@@ -1,220 +1,126 @@
-//! Login with keys: their order, and how each is offered.
+//! Login with keys: offers one after the other.
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::collections::VecDeque;
 
-use russh::keys::PrivateKeyWithHashAlg;
-use russh::keys::agent::AgentIdentity;
-use russh::keys::ssh_key::{HashAlg, PrivateKey, PublicKey};
-use tokio::time::timeout;
+use russh::MethodKind;
+use russh::keys::ssh_key::{Algorithm, HashAlg, PublicKey};
 
-use super::{Login, Said, within};
+use super::offers::{Holder, Offer, Offers};
+use super::signer::{NotSigned, Signer};
+use super::{ATTEMPTS, Login, Said};
 use crate::transport::session::ConnectError;
 use crate::transport::ssh::agent::Agent;
-use crate::transport::ssh::key_file::{KeyFile, NoKey, read};
 use crate::transport::ssh::known_hosts::describe;
-use crate::transport::ssh::route::Source;
 
-/// The time limit for the agent: a key may need a touch or a confirmation by the operator.
-const AGENT_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// A key to try.
-pub(super) enum Candidate {
-    Agent(Box<AgentIdentity>),
-    File(KeyFile),
+/// The keys that are still to be offered.
+pub(super) struct Keys {
+    agent: Option<Agent>,
+    offers: VecDeque<Offer>,
 }
 
-impl Login<'_> {
-    /// Returns the keys in order: first the named ones (through the agent if it has them), then the agent's other keys.
-    pub(super) fn candidates(&mut self, agent: Option<&Agent>) -> Result<Vec<Candidate>, ConnectError> {
-        let mut rest: Vec<AgentIdentity> = agent.map(|a| a.keys.clone()).unwrap_or_default();
-        let (mut candidates, mut defaults) = (Vec::new(), Vec::new());
-        for identity in &self.hop.identities {
-            let file = match (read(&identity.path), &identity.named) {
-                (Ok(file), _) => file,
-                (Err(NoKey::Missing), Some(Source::Target)) => {
-                    return Err(self.config(format!("{}: no such key file", identity.path.display())));
-                }
-                (Err(NoKey::Missing), Some(Source::Config(place))) => {
-                    self.attempts.push(format!("{} ({place}) does not exist", identity.path.display()));
-                    continue;
-                }
-                (Err(NoKey::Missing), None) => continue,
-                (Err(NoKey::Unusable(text)), Some(Source::Config(place))) => {
-                    return Err(self.config(format!("{place}: {text}")));
-                }
-                (Err(NoKey::Unusable(text)), Some(Source::Target)) => return Err(self.config(text)),
-                (Err(NoKey::Unusable(text)), None) => {
-                    self.attempts.push(text);
-                    continue;
-                }
-            };
-            let (same, other): (Vec<_>, Vec<_>) = rest.into_iter().partition(|held| holds(held, file.public.as_ref()));
-            rest = other;
-            if file.names_one && same.is_empty() {
-                let text = format!("{}: this is a public key, and no agent has the private key", file.path.display());
-                // A key file that the inventory names must be usable.
-                if matches!(identity.named, Some(Source::Target)) {
-                    return Err(self.config(text));
-                }
-                if identity.named.is_some() {
-                    self.attempts.push(text);
-                }
-                continue;
+impl Login<'_, '_> {
+    /// Offers the keys until the host accepts one.
+    pub(super) async fn publickey(&mut self) -> Result<Said, ConnectError> {
+        let mut keys = match self.keys.take() {
+            Some(keys) => keys,
+            None => self.find_keys().await,
+        };
+        let mut said = Said::No;
+        while said == Said::No && self.wants(MethodKind::PublicKey) {
+            if self.left == 0 && !keys.offers.is_empty() {
+                let count = std::mem::take(&mut keys.offers).len();
+                self.skip(format!(
+                    "{count} more keys not tried: hosts disconnect after {ATTEMPTS} failures (set IdentitiesOnly)"
+                ));
             }
-            let list = if identity.named.is_some() { &mut candidates } else { &mut defaults };
-            if same.is_empty() || file.private.is_some() {
-                list.push(Candidate::File(file));
-            } else {
-                list.extend(same.into_iter().map(|held| Candidate::Agent(Box::new(held))));
-            }
+            let Some(offer) = keys.offers.pop_front() else { break };
+            said = self.offer(offer, keys.agent.as_mut()).await?;
         }
-        if !self.hop.identities_only {
-            candidates.extend(rest.into_iter().map(|held| Candidate::Agent(Box::new(held))));
-        }
-        candidates.extend(defaults);
-        Ok(candidates)
+        self.keys = Some(keys);
+        Ok(said)
     }
 
-    pub(super) async fn by_agent(&mut self, agent: &mut Agent, identity: AgentIdentity) -> Result<Said, ConnectError> {
-        let public = identity.public_key().into_owned();
-        let Some(hash) = self.hash(&public).await? else { return Ok(Said::No) };
-        self.left = self.left.saturating_sub(1);
-        let what = format!("agent key {}", describe(public.key_data()));
+    async fn find_keys(&mut self) -> Keys {
+        let mut agent = None;
+        if let Some(socket) = &self.hop.agent {
+            agent = Agent::open(socket, self.seen.binding.get()).await.map_err(|why| self.attempts.push(why)).ok();
+        }
+        let offers = Offers::of(self.hop, agent.as_ref().map(|agent| agent.keys.clone()).unwrap_or_default());
+        self.attempts.extend(offers.skipped);
+        self.notes.unusable = offers.unusable;
+        Keys { agent, offers: offers.list.into() }
+    }
+
+    async fn offer(&mut self, offer: Offer, agent: Option<&mut Agent>) -> Result<Said, ConnectError> {
+        let (public, mut what) = match self.public(&offer.holder).await {
+            Ok(found) => found,
+            Err(why) => return Ok(self.skip(why)),
+        };
+        if let Some(certificate) = &offer.certificate {
+            let end =
+                i64::try_from(certificate.valid_before()).ok().and_then(|end| jiff::Timestamp::from_second(end).ok());
+            let expired =
+                end.filter(|end| *end <= jiff::Timestamp::now()).map(|end| format!(", which expired at {end}"));
+            what.push_str(&format!(" with its certificate{}", expired.unwrap_or_default()));
+        }
+        let hash = match self.hash(&public, offer.certificate.is_some()).await? {
+            Ok(hash) => hash,
+            Err(why) => return Ok(self.skip(format!("{what}: not offered: {why}"))),
+        };
+        let mut signer = Signer { holder: &offer.holder, agent, ring: self.ring, ask: self.ask };
         let user = self.hop.user.clone();
-        let result = match identity {
-            AgentIdentity::PublicKey { key, .. } => {
-                within(AGENT_TIMEOUT, self.handle.authenticate_publickey_with(user, key, hash, &mut agent.client)).await
-            }
-            AgentIdentity::Certificate { certificate, .. } => {
-                within(
-                    AGENT_TIMEOUT,
-                    self.handle.authenticate_certificate_with(user, certificate, hash, &mut agent.client),
-                )
-                .await
-            }
+        let result = match offer.certificate {
+            Some(certificate) => self.handle.authenticate_certificate_with(user, certificate, hash, &mut signer).await,
+            None => self.handle.authenticate_publickey_with(user, public, hash, &mut signer).await,
         };
         match result {
-            Ok(result) => Ok(self.tell(&result, what)),
-            // If the agent does not sign (no confirmation, no touch), the login continues with other keys.
-            Err(error) => {
-                self.attempts.push(format!("{what}: the agent did not sign ({error})"));
-                Ok(Said::No)
+            Ok(result) => {
+                let said = self.tell(&result, &what);
+                self.left -= usize::from(said == Said::No);
+                Ok(said)
+            }
+            Err(NotSigned::Lost) => Ok(Said::No),
+            Err(NotSigned::Refused(why)) => Ok(self.skip(format!("{what}: {why}"))),
+            Err(NotSigned::OnDevice) => {
+                self.notes.device_key = Some(what.clone());
+                Ok(self.skip(format!("{what}: the host would accept it, but it is on a FIDO device")))
             }
         }
     }
 
-    pub(super) async fn by_file(&mut self, file: &KeyFile) -> Result<Said, ConnectError> {
-        let what = file.path.display().to_string();
-        let (private, public) = match (&file.private, &file.public) {
-            (Some(private), _) => (Arc::clone(private), private.public_key().clone()),
-            (None, Some(public)) => {
-                // The passphrase is asked for only if the host would accept the key.
-                let Some(hash) = self.hash(public).await? else { return Ok(Said::No) };
-                if file.certificates(&self.hop.certificates).is_empty() && !self.probe(public, hash, &what).await? {
-                    return Ok(Said::No);
-                }
-                match self.ring.unlock(file, self.ask).await {
-                    Ok(private) => (private, public.clone()),
-                    Err(text) => return Ok(self.skip(text)),
-                }
-            }
-            (None, None) => match self.ring.unlock(file, self.ask).await {
-                Ok(private) => {
-                    let public = private.public_key().clone();
-                    (private, public)
-                }
-                Err(text) => return Ok(self.skip(text)),
+    /// Returns the public key, and its name in messages. An encrypted file of an old format has to be unlocked for it.
+    async fn public(&self, holder: &Holder) -> Result<(PublicKey, String), String> {
+        let (public, place) = match holder {
+            Holder::Agent(key) => (key.public_key().into_owned(), "agent key".to_owned()),
+            Holder::File(file) => match &file.public {
+                Some(public) => (public.clone(), file.path.display().to_string()),
+                None => (self.ring.unlock(file, self.ask).await?.public_key().clone(), file.path.display().to_string()),
             },
         };
-        for certificate in file.certificates(&self.hop.certificates) {
-            self.left = self.left.saturating_sub(1);
-            let user = self.hop.user.clone();
-            let trying = self.handle.authenticate_openssh_cert(user, Arc::clone(&private), certificate);
-            let result = within(self.hop.timeout, trying).await.map_err(|e| self.unreachable(e))?;
-            let said = self.tell(&result, format!("{what} with its certificate"));
-            if said != Said::No {
-                return Ok(said);
-            }
-        }
-        self.with_key(private, &public, what).await
+        let what = format!("{place} ({})", describe(public.key_data()));
+        Ok((public, what))
     }
 
-    async fn with_key(
-        &mut self,
-        private: Arc<PrivateKey>,
+    /// Returns the hash for a signature by this key, which only RSA keys have, or why the key may not be used.
+    async fn hash(
+        &self,
         public: &PublicKey,
-        what: String,
-    ) -> Result<Said, ConnectError> {
-        let Some(hash) = self.hash(public).await? else { return Ok(Said::No) };
-        if self.left == 0 || self.handle.is_closed() {
-            return Ok(Said::No);
-        }
-        self.left -= 1;
-        let what = format!("{what} ({})", describe(public.key_data()));
-        let trying =
-            self.handle.authenticate_publickey(self.hop.user.clone(), PrivateKeyWithHashAlg::new(private, hash));
-        let result = within(self.hop.timeout, trying).await.map_err(|e| self.unreachable(e))?;
-        Ok(self.tell(&result, what))
-    }
-
-    /// Whether the host would accept this key.
-    async fn probe(&mut self, public: &PublicKey, hash: Option<HashAlg>, what: &str) -> Result<bool, ConnectError> {
-        let mut probe = Probe { wanted: false };
-        let trying = self.handle.authenticate_publickey_with(self.hop.user.clone(), public.clone(), hash, &mut probe);
-        let result = timeout(self.hop.timeout, trying).await.map_err(|e| self.unreachable(e.to_string()))?;
-        if let Ok(result) = result {
-            self.left = self.left.saturating_sub(1);
-            self.tell(&result, format!("{what} ({}, encrypted)", describe(public.key_data())));
-        }
-        Ok(probe.wanted)
-    }
-
-    /// Returns the hash for a signature by this key: `Some(None)` if the key is not RSA, `None` if the host accepts
-    /// only SHA-1.
-    async fn hash(&mut self, public: &PublicKey) -> Result<Option<Option<HashAlg>>, ConnectError> {
+        is_certified: bool,
+    ) -> Result<Result<Option<HashAlg>, String>, ConnectError> {
+        let allows = |algorithm: &Algorithm| self.hop.algorithms.allows_login(algorithm, is_certified);
+        let not_allowed = || "PubkeyAcceptedAlgorithms does not have its algorithm".to_owned();
         if !public.algorithm().is_rsa() {
-            return Ok(Some(None));
+            return Ok(if allows(&public.algorithm()) { Ok(None) } else { Err(not_allowed()) });
         }
-        match within(self.hop.timeout, self.handle.best_supported_rsa_hash()).await.map_err(|e| self.unreachable(e))? {
-            Some(Some(hash)) => Ok(Some(Some(hash))),
-            Some(None) => {
-                self.attempts.push(format!(
-                    "{}: the host accepts RSA only with SHA-1, which is broken",
-                    describe(public.key_data())
-                ));
-                Ok(None)
-            }
-            None => Ok(Some(Some(HashAlg::Sha512))),
+        if let Err(why) = self.hop.algorithms.check_size(public.key_data()) {
+            return Ok(Err(why));
         }
-    }
-}
-
-/// Whether the agent holds this key.
-fn holds(held: &AgentIdentity, public: Option<&PublicKey>) -> bool {
-    public.is_some_and(|p| p.key_data() == held.public_key().key_data())
-}
-
-/// A signer that signs nothing, but records whether the host wants a signature.
-struct Probe {
-    wanted: bool,
-}
-
-/// The probe did not sign, or the connection ended.
-#[derive(Debug)]
-struct NotSigned;
-
-impl From<russh::SendError> for NotSigned {
-    fn from(_: russh::SendError) -> Self {
-        Self
-    }
-}
-
-impl russh::Signer for Probe {
-    type Error = NotSigned;
-
-    async fn auth_sign(&mut self, _: &AgentIdentity, _: Option<HashAlg>, _: Vec<u8>) -> Result<Vec<u8>, NotSigned> {
-        self.wanted = true;
-        Err(NotSigned)
+        let (hashes, why) = match self.handle.best_supported_rsa_hash().await.map_err(|e| self.unreachable(&e))? {
+            Some(None) => (vec![None], "the host accepts RSA only with SHA-1, which is broken".to_owned()),
+            Some(best) => (vec![best, Some(HashAlg::Sha256), None], not_allowed()),
+            // A host that does not name its algorithms is older than SHA-2 for RSA.
+            None => (vec![None, Some(HashAlg::Sha512), Some(HashAlg::Sha256)], not_allowed()),
+        };
+        Ok(hashes.into_iter().find(|hash| allows(&Algorithm::Rsa { hash: *hash })).ok_or(why))
     }
 }

@@ -1,63 +1,63 @@
-//! Login with the password, which is sent to the host at most once.
+//! Login with the password, which is sent to the host at most once, and with answers to the host's questions.
 
-use russh::MethodKind;
-use russh::client::{Handle, KeyboardInteractiveAuthResponse};
+use russh::client::{AuthResult, KeyboardInteractiveAuthResponse as Response, Prompt};
 use secrecy::ExposeSecret as _;
 
-use super::{Login, Said, within};
+use super::{Login, Said};
 use crate::transport::session::ConnectError;
-use crate::transport::ssh::watcher::Watcher;
 
-/// The maximum number of keyboard-interactive rounds: PAM asks once, and one or two messages may come without a
-/// question.
-const ROUNDS: usize = 4;
+/// The maximum number of keyboard-interactive rounds: PAM asks for the password and a code, and some messages come without a question.
+const ROUNDS: usize = 8;
 
-impl Login<'_> {
-    /// Sends the password once: with the `password` method if the host accepts it, else with `keyboard-interactive`.
+/// The maximum number of questions in one round.
+const QUESTIONS: usize = 4;
+
+impl Login<'_, '_> {
+    /// Sends the password with the `password` method.
     pub(super) async fn password(&mut self) -> Result<Said, ConnectError> {
-        let Some(password) = self.hop.password.clone() else { return Ok(Said::No) };
-        if self.handle.is_closed() {
+        let Some(password) = self.questions.take_password().await else { return Ok(Said::No) };
+        let result = self.handle.authenticate_password(self.hop.user.clone(), password.expose_secret()).await;
+        let result = result.map_err(|e| self.unreachable(&e))?;
+        Ok(self.tell(&result, "password"))
+    }
+
+    /// Answers the host's questions, if there is a password to send or the host requires a second factor.
+    pub(super) async fn keyboard(&mut self) -> Result<Said, ConnectError> {
+        if !self.questions.has_password() && !self.is_halfway {
             return Ok(Said::No);
         }
-        if self.wants(MethodKind::Password) && self.hop.password_method {
-            let trying = self.handle.authenticate_password(self.hop.user.clone(), password.expose_secret());
-            let result = within(self.hop.timeout, trying).await.map_err(|e| self.unreachable(e))?;
-            return Ok(self.tell(&result, "password".to_owned()));
-        }
-        if self.wants(MethodKind::KeyboardInteractive) && self.hop.keyboard_method {
-            let said = within(self.hop.timeout, keyboard(self.handle, &self.hop.user, password.expose_secret())).await;
-            return match said {
-                Ok(None) => Ok(Said::In),
-                Ok(Some(text)) => Ok(self.skip(format!("keyboard-interactive: {text}"))),
-                Err(e) => Err(self.unreachable(e)),
+        let mut response = self.handle.authenticate_keyboard_interactive_start(self.hop.user.clone(), None).await;
+        for _ in 0..ROUNDS {
+            let prompts = match response.map_err(|e| self.unreachable(&e))? {
+                Response::Success => return Ok(Said::In),
+                Response::Failure { remaining_methods, partial_success } => {
+                    let result = AuthResult::Failure { remaining_methods, partial_success };
+                    return Ok(self.tell(&result, "keyboard-interactive"));
+                }
+                Response::InfoRequest { prompts, .. } => prompts,
             };
+            match self.answers(&prompts).await {
+                Ok(answers) => response = self.handle.authenticate_keyboard_interactive_respond(answers).await,
+                Err(why) => return Ok(self.give_up(&why)),
+            }
         }
-        Ok(Said::No)
+        Ok(self.give_up(&format!("not finished after {ROUNDS} rounds")))
     }
-}
 
-/// Answers exactly one hidden question with the password; returns nothing after a successful login, else the reason for
-/// the failure.
-///
-/// If the host asks more questions, or wants the answer shown, it gets no password.
-async fn keyboard(handle: &mut Handle<Watcher>, user: &str, password: &str) -> Result<Option<String>, russh::Error> {
-    let mut said = handle.authenticate_keyboard_interactive_start(user, None).await?;
-    let mut given = false;
-    for _ in 0..ROUNDS {
-        said = match said {
-            KeyboardInteractiveAuthResponse::Success => return Ok(None),
-            KeyboardInteractiveAuthResponse::Failure { .. } => return Ok(Some("rejected".to_owned())),
-            KeyboardInteractiveAuthResponse::InfoRequest { prompts, .. } => match prompts.as_slice() {
-                [] => handle.authenticate_keyboard_interactive_respond(Vec::new()).await?,
-                [one] if !one.echo && !given => {
-                    given = true;
-                    handle.authenticate_keyboard_interactive_respond(vec![password.to_owned()]).await?
-                }
-                other => {
-                    return Ok(Some(format!("the host asks {} questions; expected one hidden question", other.len())));
-                }
-            },
-        };
+    async fn answers(&mut self, prompts: &[Prompt]) -> Result<Vec<String>, String> {
+        if prompts.len() > QUESTIONS {
+            return Err(format!("the host asks {} questions at once", prompts.len()));
+        }
+        let mut answers = Vec::new();
+        for prompt in prompts {
+            answers.push(self.questions.answer(&prompt.prompt, !prompt.echo).await?.expose_secret().to_owned());
+        }
+        Ok(answers)
     }
-    Ok(Some(format!("not finished after {ROUNDS} rounds")))
+
+    /// Leaves a question unanswered: a wrong answer could lock the account.
+    fn give_up(&mut self, why: &str) -> Said {
+        self.is_stuck = true;
+        self.skip(format!("keyboard-interactive: {why}"))
+    }
 }

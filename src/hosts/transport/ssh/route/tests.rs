@@ -3,7 +3,11 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
+use secrecy::SecretString;
+
 use super::*;
+
+mod like_ssh;
 
 fn target(address: &str) -> Target {
     Target {
@@ -26,15 +30,10 @@ fn all(text: &str, target: &Target) -> Result<(Vec<Vec<Hop>>, Vec<String>), Stri
     let path = home.path().join("config");
     fs::write(&path, text).expect("a file");
     fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).expect("a mode");
-    let files = Files::read(Some(&path), home.path())?;
-    let around = Around {
-        files: &files,
-        home: Path::new("/home/me"),
-        local_user: "me",
-        known_hosts: &[PathBuf::from("/given")],
-        alive: (Duration::from_secs(15), 3),
-    };
-    routes(&around, target).map_err(|e| e.to_string())
+    let machine = Machine::of("me", "/home/me");
+    let resolver = Resolver::new(machine, Some(path), vec![PathBuf::from("/given")], (Duration::from_secs(15), 3));
+    let routes = resolver.routes(target, &LoginOptions::default()).map_err(|e| e.to_string())?;
+    Ok((routes.all, routes.warnings))
 }
 
 fn hops(text: &str, target: &Target) -> Result<Vec<Hop>, String> {
@@ -63,7 +62,8 @@ fn default_key_files_count_only_if_none_is_named() {
         let hop = hops(text, target).expect("a route").pop().expect("a hop");
         hop.identities.iter().map(|i| i.path.display().to_string()).collect()
     };
-    let defaults = ["id_ed25519", "id_ecdsa", "id_rsa"].map(|n| format!("/home/me/.ssh/{n}"));
+    let defaults =
+        ["id_rsa", "id_ecdsa", "id_ecdsa_sk", "id_ed25519", "id_ed25519_sk"].map(|n| format!("/home/me/.ssh/{n}"));
     assert_eq!(paths("", &target("etcd1")), defaults);
     assert_eq!(paths("IdentityFile ~/%r-key\n", &target("etcd1")), ["/home/me/me-key"]);
     let own = Target { identity: Some("~/own".into()), ..target("etcd1") };
@@ -89,6 +89,29 @@ fn jump_hosts_nest_and_the_first_follows_its_own_configuration() {
     assert_eq!(endpoints(text, &given), ["ops@fe80::1:22", "x@inner:1", "me@etcd1:22"]);
     assert_eq!(endpoints("ProxyJump none\n", &target("etcd1")), ["me@etcd1:22"]);
     assert_eq!(endpoints("Host etcd1\n  ProxyJump jump-%h\n", &target("etcd1")), ["me@jump-etcd1:22", "me@etcd1:22"]);
+}
+
+#[test]
+fn the_ssh_of_a_proxy_command_is_a_jump_host_with_options_of_its_own() {
+    let text =
+        "ProxyCommand ssh -q -i $HOME/gate -o \"Port 2200\" -o StrictHostKeyChecking=no -W %h:%p %r@gate\nUser ops\n";
+    let (routes, warnings) = all(text, &target("etcd1")).expect("routes");
+    let [gate, last] = routes[0].as_slice() else { panic!("{routes:?}") };
+    assert_eq!(
+        (gate.endpoint(), &gate.identities[0].path),
+        ("ops@gate:2200".to_owned(), &PathBuf::from("/home/me/gate"))
+    );
+    assert!(last.identities.iter().all(|key| key.named.is_none()) && last.relay.is_none());
+    assert!(
+        warnings.iter().any(|text| text.contains("config:1: StrictHostKeyChecking no has no effect")),
+        "{warnings:?}"
+    );
+    let last = |text: &str| hops(&format!("Host etcd1\n{text}\n"), &target("etcd1")).expect(text).pop().expect("a hop");
+    assert_eq!(last("ProxyCommand ssh gate 'nc -w 5 %h %p'").relay.as_deref(), Some("nc -w 5 etcd1 22"));
+    for command in ["nc -X connect -x proxy:3128 %h %p", "ssh -W $(lookup %h):%p gate", "ssh gate nc %h %p | cat"] {
+        let expanded = command.replace("%h", "etcd1").replace("%p", "22");
+        assert_eq!(last(&format!("ProxyCommand {command}")).command, Some(expanded));
+    }
 }
 
 #[test]
