@@ -27,8 +27,12 @@ pub(crate) async fn report_clusters(engine: &Engine<'_>) -> Result<(), Halt> {
     let play_hosts = PlayHosts::of(engine, play, planned);
     let Some(asker) = Asker::of(play_hosts.fleet()) else { return Ok(()) };
     let longest = if engine.interrupt.request() == StopRequest::None { LONGEST } else { LONGEST_IF_STOPPED };
-    if asked || !unguarded.is_empty() {
-        let _ = tokio::time::timeout(longest, look_at_clusters(engine, &asker, unguarded)).await;
+    let is_due = asked || !unguarded.is_empty();
+    if is_due && tokio::time::timeout(longest, look_at_clusters(engine, &asker, unguarded)).await.is_err() {
+        let seconds = longest.as_secs();
+        engine.warn_once(format!(
+            "the state of the clusters at the end is unknown: the members did not answer within {seconds} s"
+        ));
     }
     Box::pin(asker.report_later(longest)).await
 }
