@@ -9,6 +9,10 @@ const HARMLESS_FLAGS: &str = "CgkMnqTtvxXyY";
 const HARMLESS_WITH_VALUE: &str = "eE";
 /// The directives that quorate obeys, though a connection can do without them.
 const DISPENSABLE: &[&str] = &[
+    "canonicaldomains",
+    "canonicalizefallbacklocal",
+    "canonicalizemaxdots",
+    "canonicalizepermittedcnames",
     "checkhostip",
     "controlpath",
     "forwardagent",
@@ -22,6 +26,9 @@ const DISPENSABLE: &[&str] = &[
     "serveraliveinterval",
     "tag",
 ];
+/// The directives that a connection can do without if they are `no` or `none`, their default.
+const DISPENSABLE_IF_OFF: [&str; 4] =
+    ["canonicalizehostname", "nohostauthenticationforlocalhost", "pkcs11provider", "proxyusefdpass"];
 /// The keyword of `-F`, which has no directive.
 pub(super) const CONFIG_FILE: &str = "configfile";
 /// The characters that make a `ProxyCommand` a matter for the shell, unless they are in quotes.
@@ -48,6 +55,9 @@ impl SshOption {
             Some(Treatment::Harmless) => true,
             Some(Treatment::Algorithms) => directive::broken_in(&self.value).is_none(),
             Some(Treatment::BySsh(default)) => self.value.eq_ignore_ascii_case(default),
+            _ if DISPENSABLE_IF_OFF.contains(&self.keyword.as_str()) => {
+                ["no", "none"].iter().any(|off| self.value.eq_ignore_ascii_case(off))
+            }
             _ => DISPENSABLE.contains(&self.keyword.as_str()),
         }
     }
@@ -392,6 +402,10 @@ mod tests {
         assert!(harmless(
             "-o ControlPersist=60s -o ServerAliveInterval=30 -o ControlMaster=auto -o Ciphers=aes256-ctr"
         ));
+        assert!(harmless(
+            "-o CanonicalizeHostname=no -o CanonicalDomains=example.org -o PKCS11Provider=none -o ProxyUseFdpass=no"
+        ));
+        assert!(!harmless("-o CanonicalizeHostname=yes"));
         assert!(!harmless("-o HostKeyAlias=x") && !harmless("-o Ciphers=3des-cbc") && !harmless("-o NoSuchWord=1"));
     }
 }
