@@ -66,7 +66,7 @@ impl Connections {
         }
         self.silent.lock().remove(&key);
         // A task under this login may make the account or the key that another one lacked.
-        self.of_host(&key.0).iter().filter(|other| !other.is(&lasting)).for_each(Lasting::allow_retry);
+        self.of_host(&key.0).iter().filter(|other| !other.is(&lasting)).for_each(Lasting::allow_retry_with_key);
         Ok(Arc::new(lasting))
     }
 

@@ -66,6 +66,13 @@ impl Lasting {
         self.inner.may_retry.store(true, Ordering::SeqCst);
     }
 
+    /// Allows a retry unless it would send a password: retries that the playbook has not asked for could lock the account.
+    pub(super) fn allow_retry_with_key(&self) {
+        if self.inner.state.try_lock().is_ok_and(|state| state.target.password.is_none()) {
+            self.allow_retry();
+        }
+    }
+
     /// Connects to `target`, unless there is already a connection.
     ///
     /// # Errors

@@ -94,6 +94,18 @@ fn a_refused_login_is_tried_again_where_the_playbook_expects_it() {
     - assert: {that: [wrong_key.unreachable, too_early.unreachable]}
 ";
     scene.play(plays).run().ended(0);
+    // A wrong password is sent once, however many tasks of another login come between.
+    scene.on_host("useradd guess && echo guess:right | chpasswd");
+    let plays = "- hosts: etcd1
+  gather_facts: false
+  vars: {ansible_private_key_file: '@/key'}
+  tasks:
+    - &wrong {ping: , remote_user: guess, vars: {ansible_password: mistyped}, ignore_unreachable: true}
+    - ping:
+    - *wrong
+";
+    scene.play(plays).run().ended(0);
+    assert_eq!(scene.on_host("journalctl -u ssh | grep -c 'Failed password for guess'").trim(), "1");
 }
 
 #[test]
