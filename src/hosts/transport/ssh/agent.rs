@@ -82,14 +82,23 @@ fn keys(answer: &[u8]) -> Option<Vec<AgentIdentity>> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use russh::keys::ssh_encoding::Encode as _;
+    use russh::keys::ssh_key::public::Ed25519PublicKey;
 
     use super::*;
 
     proptest! {
         #[test]
-        fn any_answer_is_read_without_a_panic(mut answer in proptest::collection::vec(any::<u8>(), 0..200), count in 0_u8..3) {
-            answer.splice(0..0, [KEYS, 0, 0, 0, count]);
-            prop_assert!(keys(&answer).is_none_or(|keys| keys.len() <= usize::from(count)));
+        fn a_key_is_found_whatever_its_comment_and_the_key_before_it(other: Vec<u8>, comment: Vec<u8>) {
+            let key = PublicKey::from(Ed25519PublicKey([7; 32]));
+            let mut answer = vec![KEYS, 0, 0, 0, 2];
+            for field in [&other, &comment, &key.to_bytes().unwrap(), &comment] {
+                field.encode(&mut answer).unwrap();
+            }
+            let last = keys(&answer).and_then(|mut keys| keys.pop()).map(|last| last.public_key().into_owned());
+            prop_assert_eq!(last, Some(key));
+            answer.pop();
+            prop_assert!(keys(&answer).is_none());
         }
     }
 }

@@ -177,13 +177,12 @@ fn a_file_as_people_save_it_reads_like_a_clean_one() {
 
 proptest! {
     #[test]
-    fn any_line_is_read_without_a_panic(
+    fn any_line_means_the_same_with_other_blanks_and_line_ends(
         keyword in "Host|Match|Port|HostName|User|IdentityFile|ProxyJump|Ciphers|SendEnv|ConnectTimeout|ForwardAgent",
         rest in r#"((host|final|all|user|localnetwork|none|[%$~!*?,=:@/ "'\\{}\[\]-]|[0-9]{1,12}|\PC) ?){0,8}"#,
     ) {
-        if let Err(error) = host(&format!("{keyword} {rest}\n"), "etcd1") {
-            prop_assert!(!error.is_empty());
-        }
+        let read = |text: String| host(&text, "etcd1").ok().map(|config| (config.host, config.user, config.port));
+        prop_assert_eq!(read(format!("{keyword} {rest}\n")), read(format!("\r\n\t{}\t{rest}\r\n", keyword.to_uppercase())));
     }
 }
 
