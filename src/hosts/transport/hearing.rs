@@ -42,7 +42,7 @@ pub(super) struct Heard {
 #[derive(Debug)]
 struct Half {
     marks: Marks,
-    begun: bool,
+    has_started: bool,
     held: Vec<u8>,
     kept: Capture,
     code: Option<u32>,
@@ -70,7 +70,7 @@ struct Hearing {
 impl Half {
     fn new(marks: Marks, cap: usize) -> Self {
         Self {
-            begun: marks.begin.is_empty(),
+            has_started: marks.begin.is_empty(),
             marks,
             held: Vec::new(),
             kept: Capture::new(cap),
@@ -96,7 +96,7 @@ impl Half {
             return;
         }
         self.held.extend_from_slice(bytes);
-        if !self.begun {
+        if !self.has_started {
             let Some(at) = memmem::find(&self.held, self.marks.begin.as_bytes()) else {
                 let keep = self.marks.begin.len().saturating_sub(1);
                 self.held.drain(..self.held.len().saturating_sub(keep));
@@ -104,7 +104,7 @@ impl Half {
             };
             self.held.drain(..at + self.marks.begin.len());
             self.kept.push(self.marks.begin.as_bytes());
-            self.begun = true;
+            self.has_started = true;
         }
         match memmem::find(&self.held, self.marks.end.as_bytes()) {
             None => {
@@ -185,8 +185,8 @@ impl Ear {
         self.halves().iter().all(|half| half.as_ref().is_some_and(|half| half.open))
     }
 
-    pub(super) fn is_begun(&self) -> bool {
-        self.halves().iter().flatten().any(|half| half.begun)
+    pub(super) fn has_started(&self) -> bool {
+        self.halves().iter().flatten().any(|half| half.has_started)
     }
 
     /// Returns what was heard. Only what a child prints later is kept from now on.

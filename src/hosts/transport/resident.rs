@@ -125,7 +125,7 @@ impl Resident {
             Some(Ok(Err(ExecError::Lost { detail, .. }))) => Err(lost(&detail)),
             Some(Ok(Err(error))) => Err(Unanswered::Lost(error)),
             // All of its output has arrived, and it starts nothing without first printing the mark.
-            Some(Ok(Ok(_))) if !ear.is_begun() => Err(Unanswered::NotBegun),
+            Some(Ok(Ok(_))) if !ear.has_started() => Err(Unanswered::NotBegun),
             Some(_) => Err(lost("the shell ended before the command that it ran")),
         }
     }

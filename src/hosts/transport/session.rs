@@ -89,7 +89,7 @@ pub enum Drain {
 ///
 /// Both marks are random for every command: a host that prints a fake prompt gets no password.
 pub struct Prompt {
-    /// The prompt that sudo was told to print when it wants the password; empty if there is no password, and input is then sent at once.
+    /// The prompt that sudo prints when it wants the password; empty if there is no password, and input is then sent at once.
     pub ask: String,
     /// The password.
     pub reply: SecretString,

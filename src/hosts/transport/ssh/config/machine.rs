@@ -23,7 +23,7 @@ const EXEC_LIMIT: Duration = Duration::from_secs(60);
 /// This machine. Its methods may block, and remember their answers.
 #[derive(Default)]
 pub(crate) struct Machine {
-    /// The folder that `~` stands for.
+    /// The home folder, for `~`.
     pub(crate) home: PathBuf,
     user: OnceLock<String>,
     ssh_version: OnceLock<String>,
