@@ -281,9 +281,9 @@ pub(crate) fn check_written(args: &Node, names: &[&str]) -> Vec<Problem> {
     }
     for node in names.iter().filter_map(|name| args.get(name)) {
         let Some(text) = node.as_str().filter(|text| !is_template(text)) else { continue };
-        if !text.starts_with(['/', '~', '$']) || text.contains(['\0', '\n']) {
-            let what = format!("`{text}` is not an absolute path");
-            problems.push(Problem::new(&node.place, what).help("a path on the host starts with `/` or `~`"));
+        if text.contains(['\0', '\n']) {
+            problems
+                .push(Problem::new(&node.place, format!("{text:?} is not a path: it contains a line break or NUL")));
         }
     }
     problems

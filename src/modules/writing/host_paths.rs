@@ -1,4 +1,4 @@
-//! Paths on hosts as playbooks write them: with `~`, variables of the host, and `..`.
+//! Paths on hosts as playbooks write them: relative, or with `~`, variables of the host, and `..`.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -6,10 +6,10 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex};
 use serde_json::{Map, Value};
 
-use crate::Failure;
 use crate::contract::row::{Argument, Row, RunsOn, Shape};
 use crate::events::Fault;
 use crate::remote::Probe;
+use crate::{Failure, Outcome};
 
 /// `$NAME`, `${NAME}`, and `~` or `~user` at the start of a word.
 static VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
@@ -63,31 +63,197 @@ fn with_values(word: &str, values: &HashMap<&String, &str>) -> String {
 /// Arguments that name a file of this machine, whatever the others say.
 const HERE: [&str; 3] = ["ca_path", "client_cert", "client_key"];
 
+/// Arguments whose relative paths start in the folder in which commands start. Others are searched for in `PATH`, or start in a folder of their own.
+const FROM_WORKING_FOLDER: [&str; 20] = [
+    "archive",
+    "chdir",
+    "creates",
+    "deb",
+    "dest",
+    "fact_path",
+    "file",
+    "fstab",
+    "key_file",
+    "keyring",
+    "path",
+    "paths",
+    "removes",
+    "reposdir",
+    "separate_git_dir",
+    "skeleton",
+    "src",
+    "sysctl_file",
+    "tmp_dest",
+    "unix_socket",
+];
+
+/// Return values that begin with a path of the task.
+const RETURNED: [&str; 7] = ["backup", "backup_file", "dest", "file", "path", "source", "src"];
+
+/// A path of a task that was made absolute.
+#[derive(Debug)]
+struct Respelled {
+    /// As the task gave it, with its variables expanded.
+    given: String,
+    absolute: String,
+}
+
+/// The paths of a task that were made absolute. Results name them as the task did, since playbooks compare them.
+#[derive(Debug, Default)]
+#[doc(hidden)]
+pub struct GivenPaths(Vec<Respelled>);
+
 /// Replaces the paths on the host that a task names by absolute ones, as its modules need them. The host is asked only if a path is written otherwise.
 ///
 /// # Errors
 /// When the host does not answer.
 #[doc(hidden)]
-pub async fn settle(row: &Row, args: &mut Map<String, Value>, probe: &Probe) -> Result<(), Failure> {
+pub async fn settle(row: &Row, args: &mut Map<String, Value>, probe: &Probe) -> Result<GivenPaths, Failure> {
     if row.place != RunsOn::Host || row.works_on_a_quorum_system() {
-        return Ok(());
+        return Ok(GivenPaths::default());
     }
-    let is_remote = args.get("remote_src") == Some(&Value::Bool(true)) || args.get("copy") == Some(&Value::Bool(false));
-    let on_host = args
-        .iter_mut()
-        .filter(|(name, _)| row.argument(name).is_some_and(|argument| is_on_host(row, argument, is_remote)));
-    let texts = on_host.flat_map(|(_, value)| match value {
-        Value::Array(items) => items.iter_mut().collect(),
-        one => vec![one],
-    });
-    let mut odd: Vec<&mut Value> = texts.filter(|value| value.as_str().is_some_and(|text| !is_plain(text))).collect();
+    let mut odd = odd_paths(row, args);
     if odd.is_empty() {
-        return Ok(());
+        return Ok(GivenPaths::default());
     }
-    let words = odd.iter().filter_map(|value| value.as_str()).map(ToOwned::to_owned).collect();
-    let words = without_dots(probe, expanded(probe, words).await?).await?;
-    odd.iter_mut().zip(words).for_each(|(value, word)| **value = Value::from(word));
-    Ok(())
+    let given = expanded(probe, odd.iter().map(|path| path.text.clone()).collect()).await?;
+    odd.iter_mut().zip(&given).for_each(|(path, text)| path.text.clone_from(text));
+    if odd.iter().any(OddPath::is_relative) {
+        let working = working_folder(probe).await?;
+        let chdir = odd.iter().find(|path| path.argument == "chdir").map(|path| path.text.as_str());
+        let chdir = chdir.or_else(|| args.get("chdir")?.as_str()).map(|chdir| joined(&working, chdir));
+        for path in odd.iter_mut().filter(|path| path.is_relative()) {
+            // `command` and `shell` enter their folder before they look for a file; `script` does not.
+            let in_chdir = matches!(path.argument, "creates" | "removes") && row.name != "script";
+            path.text = joined(chdir.as_ref().filter(|_| in_chdir).unwrap_or(&working), &path.text);
+        }
+    }
+    let absolute = without_dots(probe, odd.iter().map(|path| path.text.clone()).collect()).await?;
+    for (path, text) in odd.iter().zip(&absolute) {
+        let value = args.get_mut(path.argument);
+        let value = value.and_then(|value| if value.is_array() { value.get_mut(path.at) } else { Some(value) });
+        value.into_iter().for_each(|value| *value = Value::from(text.as_str()));
+    }
+    let respelled = given.into_iter().zip(absolute).map(|(given, absolute)| Respelled { given, absolute });
+    Ok(GivenPaths(respelled.filter(|path| path.given != path.absolute).collect()))
+}
+
+/// A path that the host must resolve.
+struct OddPath {
+    argument: &'static str,
+    /// The position in the argument, if that is a list.
+    at: usize,
+    text: String,
+    starts_in_working_folder: bool,
+}
+
+impl OddPath {
+    fn is_relative(&self) -> bool {
+        self.starts_in_working_folder
+            && !self.text.is_empty()
+            && !self.text.starts_with('/')
+            && !self.text.contains("://")
+    }
+}
+
+fn odd_paths(row: &Row, args: &Map<String, Value>) -> Vec<OddPath> {
+    let is_remote = args.get("remote_src") == Some(&Value::Bool(true)) || args.get("copy") == Some(&Value::Bool(false));
+    let mut odd = Vec::new();
+    for argument in row.arguments.iter().filter(|argument| is_on_host(row, argument, is_remote)) {
+        let Some(value) = args.get(argument.name) else { continue };
+        let starts_in_working_folder = match (row.name, argument.name) {
+            ("file", "src") => args.get("state").is_some_and(|state| state == "hard"),
+            ("mount", "src") | ("alternatives", _) => false,
+            (_, name) => FROM_WORKING_FOLDER.contains(&name),
+        };
+        let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+        for (at, value) in values.iter().enumerate() {
+            let Some(text) = value.as_str() else { continue };
+            let path = OddPath { argument: argument.name, at, text: text.to_owned(), starts_in_working_folder };
+            if path.is_relative() || !is_plain(text) {
+                odd.push(path);
+            }
+        }
+    }
+    odd
+}
+
+/// Returns the folder in which commands start: the playbook's on this machine, and the login's on other hosts.
+async fn working_folder(probe: &Probe) -> Result<String, Failure> {
+    let ran = probe.script("find the working folder", "pwd -P", &[], None).await?;
+    let folder = String::from_utf8_lossy(&ran.stdout).trim_end_matches('\n').to_owned();
+    if !ran.success() || !folder.starts_with('/') {
+        let what = format!("cannot find the folder in which relative paths start: {}", ran.words());
+        return Err(Failure::on(Fault::Failed, probe.name(), what));
+    }
+    Ok(folder)
+}
+
+/// Returns a path that starts in a folder, unless it is absolute. A slash at its end stays.
+fn joined(folder: &str, path: &str) -> String {
+    if path.starts_with('/') {
+        return path.to_owned();
+    }
+    let parts = path.split('/').filter(|part| !matches!(*part, "" | "."));
+    let mut whole = std::iter::once(folder.trim_end_matches('/')).chain(parts).collect::<Vec<_>>().join("/");
+    if path.ends_with('/') || whole.is_empty() {
+        whole.push('/');
+    }
+    whole
+}
+
+impl GivenPaths {
+    /// Names the paths in a module's answer as the task gave them.
+    ///
+    /// # Errors
+    /// If the answer is a failure.
+    pub fn restore(&self, mut answer: Result<Outcome, Failure>) -> Result<Outcome, Failure> {
+        if self.0.is_empty() {
+            return answer;
+        }
+        let result = match &mut answer {
+            Ok(outcome) => &mut outcome.result,
+            Err(failure) => &mut failure.result,
+        };
+        for (key, value) in result {
+            match (key.as_str(), value) {
+                (key, Value::String(path)) if RETURNED.contains(&key) => self.restore_path(path),
+                (key, Value::String(text))
+                    if key == "msg" || (key == "stdout" && text.starts_with("skipped, since ")) =>
+                {
+                    self.0.iter().for_each(|path| *text = text.replace(&path.absolute, &path.given));
+                }
+                ("stat", stat) => self.restore_in(stat),
+                ("files", Value::Array(files)) => files.iter_mut().for_each(|file| self.restore_found(file)),
+                _ => {}
+            }
+        }
+        answer
+    }
+
+    fn restore_in(&self, described: &mut Value) {
+        if let Some(Value::String(path)) = described.get_mut("path") {
+            self.restore_path(path);
+        }
+    }
+
+    /// `find` returns its paths without `./`.
+    fn restore_found(&self, file: &mut Value) {
+        self.restore_in(file);
+        if let Some(Value::String(path)) = file.get_mut("path") {
+            *path = path.trim_start_matches("./").to_owned();
+        }
+    }
+
+    fn restore_path(&self, path: &mut String) {
+        let starts =
+            self.0.iter().filter_map(|known| Some((known, path.strip_prefix(known.absolute.trim_end_matches('/'))?)));
+        // The name of a backup begins with that of its file.
+        let whole = starts.filter(|(_, rest)| rest.is_empty() || rest.starts_with('/') || rest.ends_with('~'));
+        if let Some((known, rest)) = whole.min_by_key(|(_, rest)| rest.len()) {
+            *path = format!("{}{rest}", known.given.trim_end_matches('/'));
+        }
+    }
 }
 
 /// Whether an argument is a path on the host. `is_remote` says that the task's source is there too.
@@ -136,8 +302,9 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::commands::shell;
     use crate::files::{copy, fetch, file, unarchive};
-    use crate::remote::RemoteHost;
+    use crate::remote::{RemoteHost, RemotePath};
     use crate::tests::Bench;
     use crate::transport::LocalSession;
 
@@ -172,6 +339,36 @@ mod tests {
                 json!({ "dest": "/a", "src": format!("{home}/b"), "copy": false }),
             ),
             (&fetch::ROW, json!({ "dest": "~/a", "src": "~/b" }), json!({ "dest": "~/a", "src": format!("{home}/b") })),
+        ] {
+            let Value::Object(mut args) = given.clone() else { unreachable!() };
+            settle(row, &mut args, &probe).await.unwrap();
+            assert_eq!(Value::Object(args), expected, "{given}");
+        }
+    }
+
+    #[tokio::test]
+    async fn relative_paths_start_in_the_working_folder() {
+        let host = RemoteHost::new(Arc::new(LocalSession::new("h1"))).starting_in(RemotePath::from_absolute("/usr"));
+        let probe = Probe::new(host);
+        for (row, given, expected) in [
+            (&copy::ROW, json!({ "dest": "./a/", "src": "b" }), json!({ "dest": "/usr/a/", "src": "b" })),
+            (&file::ROW, json!({ "path": "../a", "src": "b" }), json!({ "path": "/a", "src": "b" })),
+            (&file::ROW, json!({ "path": "" }), json!({ "path": "" })),
+            (
+                &file::ROW,
+                json!({ "path": "a", "src": "b", "state": "hard" }),
+                json!({ "path": "/usr/a", "src": "/usr/b", "state": "hard" }),
+            ),
+            (
+                &shell::ROW,
+                json!({ "chdir": "lib", "creates": "a", "executable": "bash" }),
+                json!({ "chdir": "/usr/lib", "creates": "/usr/lib/a", "executable": "bash" }),
+            ),
+            (
+                &unarchive::ROW,
+                json!({ "dest": ".", "src": "https://a/b", "remote_src": true }),
+                json!({ "dest": "/usr", "src": "https://a/b", "remote_src": true }),
+            ),
         ] {
             let Value::Object(mut args) = given.clone() else { unreachable!() };
             settle(row, &mut args, &probe).await.unwrap();

@@ -111,7 +111,7 @@ impl PreparedTask<'_> {
         if let Some(skipped) = self.skip_in_check_run(scope, check_mode)? {
             return Ok(skipped);
         }
-        host_paths::settle(self.row, &mut args, &access.probe).await?;
+        let given_paths = host_paths::settle(self.row, &mut args, &access.probe).await?;
         let options = &self.engine.run.options;
         let fleet = CallFleet::new(self, scope, &access.members_on);
         let call = Call {
@@ -138,7 +138,7 @@ impl PreparedTask<'_> {
             return Ok(outcome);
         }
         let work = Box::pin(self.run_module(call, &fleet, only_checks));
-        self.run_within_limit(scope, &fleet, work).await
+        given_paths.restore(self.run_within_limit(scope, &fleet, work).await)
     }
 
     /// Returns the task's `check_mode:`, and warns where it has no effect.

@@ -76,5 +76,5 @@ async fn a_timeout_alone_is_a_pause_that_a_stop_request_ends() {
 fn an_invalid_pattern_is_found_before_the_run() {
     let bench = Bench::new();
     assert_eq!(bench.preflight(&ROW, "{path: /x, search_regex: 'a(b'}").len(), 1);
-    assert_eq!(bench.preflight(&ROW, "{path: x, search_regex: 'a(b)'}").len(), 1);
+    assert_eq!(bench.preflight(&ROW, "{path: x, search_regex: 'a(b)'}").len(), 0);
 }

@@ -156,5 +156,5 @@ fn local_files_are_checked_before_the_run() {
     assert_eq!(bench.preflight(&ROW, "{src: /none, dest: /x, remote_src: yes}").len(), 0);
     let problems = bench.preflight(&ROW, "{src: none, dest: /x}");
     assert!(problems[0].message.contains("could not find `none`"), "{problems:?}");
-    assert_eq!(bench.preflight(&ROW, "{src: a, dest: x/y}").len(), 1);
+    assert_eq!(bench.preflight(&ROW, "{src: a, dest: x/y}").len(), 0);
 }

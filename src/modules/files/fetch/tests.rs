@@ -38,7 +38,7 @@ async fn path_never_goes_down_or_takes_unverified_releases() {
     assert!(bench.fails(&ROW, "{src: $D/../x, dest: got}").await.msg.contains(".."));
     assert!(bench.fails(&ROW, "{src: $D/x, dest: ../got}").await.msg.contains(".."));
     assert!(bench.fails(&ROW, "{src: $D/x, dest: got, validate_checksum: no}").await.msg.contains("turned off"));
-    assert_eq!(bench.preflight(&ROW, "{src: a/b, dest: got, validate_checksum: no}").len(), 2);
+    assert_eq!(bench.preflight(&ROW, "{src: a/b, dest: got, validate_checksum: no}").len(), 1);
     assert!(!bench.path("got").exists());
 }
 

@@ -45,6 +45,6 @@ fn a_decimal_mode_is_found_before_the_run() {
     assert_eq!(check_written(&node("{mode: 0644, path: /a}"), &["path"]).len(), 0);
     assert_eq!(check_written(&node("{mode: '0644', path: '{{ x }}'}"), &["path"]).len(), 0);
     let problems = check_written(&node("{mode: 644, path: a/b}"), &["path"]);
-    assert_eq!(problems.len(), 2, "{problems:?}");
+    assert_eq!(problems.len(), 1, "{problems:?}");
     assert_eq!(problems[0].help.as_deref(), Some("write '0644', in quotes"));
 }
