@@ -111,6 +111,12 @@ const MAGIC: &[&str] = &[
     "quorate_version",
 ];
 
+/// The Python of the control machine. Finding it may start a program, so it is not listed among the names of a scope.
+const PLAYBOOK_PYTHON: &str = "ansible_playbook_python";
+
+/// The Python of a host. That of a `localhost` that is not in the inventory is [`PLAYBOOK_PYTHON`].
+const INTERPRETER: &str = "ansible_python_interpreter";
+
 /// Whether a variable is one of Ansible's magic variables. They do not configure connections, and some list all hosts of the play.
 pub(super) fn is_magic(name: &str) -> bool {
     MAGIC.contains(&name)
@@ -124,6 +130,8 @@ pub(crate) static BUILT_IN: LazyLock<HashSet<&str>> = LazyLock::new(|| {
         "ansible_failed_task",
         "ansible_failed_result",
         "ansible_host",
+        PLAYBOOK_PYTHON,
+        INTERPRETER,
         "omit",
         "role_name",
         "role_path",
@@ -183,6 +191,7 @@ impl<'a> HostScope<'a> {
             "ansible_dependent_role_names" => self.role_names(|role| role.is_dependency)?,
             "ansible_role_names" => self.role_names(|_| true)?,
             "ansible_version" => ansible_version(),
+            PLAYBOOK_PYTHON => Value::from(self.run.templates.ansible().playbook_python().to_string_lossy()),
             "play_hosts" => Value::from(&*self.play?.lists.batch),
             "ansible_play_hosts" => Value::from(&*self.play?.lists.live),
             "ansible_play_hosts_all" => Value::from(&*self.play?.lists.all),
@@ -377,6 +386,9 @@ impl Scope for HostScope<'_> {
         }
         if let Some(fact) = self.store.fact(self.host, name).filter(|_| self.with_facts) {
             return Some(Variable::Ready(fact));
+        }
+        if name == INTERPRETER && self.run.inventory().is_implicit(self.host) {
+            return self.magic(PLAYBOOK_PYTHON).map(Variable::Data);
         }
         if let Some(node) = self.run.vars_of(self.host).and_then(|vars| vars.get(name)) {
             return Some(self.written(node));

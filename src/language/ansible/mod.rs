@@ -11,7 +11,7 @@ mod variables;
 use std::borrow::Cow;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
@@ -138,6 +138,8 @@ type Names = HashMap<(Kind, String, Vec<String>), Option<Found>>;
 struct Installed {
     /// The Python that was named; without one, that of `ansible-playbook` in the `PATH`.
     python: Option<PathBuf>,
+    /// The Python that playbooks see, once one has asked for it.
+    playbook_python: OnceLock<PathBuf>,
     /// The folder of the playbook.
     playbook: PathBuf,
     helper: Mutex<Option<Result<Arc<Helper>, String>>>,
@@ -164,13 +166,28 @@ impl Ansible {
     #[must_use]
     pub fn of(python: Option<PathBuf>, playbook: &Path) -> Self {
         let (helper, found, roles) = (Mutex::default(), Mutex::default(), Mutex::default());
-        Self(Some(Arc::new(Installed { python, playbook: playbook.to_path_buf(), helper, found, roles })))
+        Self(Some(Arc::new(Installed {
+            python,
+            playbook_python: OnceLock::new(),
+            playbook: playbook.to_path_buf(),
+            helper,
+            found,
+            roles,
+        })))
     }
 
     /// Whether an ansible-core may be asked. It need not be installed.
     #[must_use]
     pub fn is_there(&self) -> bool {
         self.0.is_some()
+    }
+
+    /// Returns `ansible_playbook_python`: the Python of ansible-core, or else the usual one of this machine.
+    #[must_use]
+    pub fn playbook_python(&self) -> PathBuf {
+        let Some(installed) = &self.0 else { return python::usual() };
+        let find = || python::found(installed.python.as_deref()).unwrap_or_else(|_| python::usual());
+        installed.playbook_python.get_or_init(find).clone()
     }
 
     /// Returns the module, filter, test or lookup of that name. `collections` are searched for short names, and `folders` are those of roles, which

@@ -23,12 +23,20 @@ pub(super) fn found(named: Option<&Path>) -> Result<PathBuf, String> {
         return python
             .ok_or_else(|| format!("{} is not a Python, and the Python that runs it was not found", named.display()));
     }
-    let folders = std::env::var_os("PATH").unwrap_or_default();
-    let program = std::env::split_paths(&folders).map(|folder| folder.join("ansible-playbook")).find(|p| p.is_file());
-    let program = program.ok_or(NOT_INSTALLED)?;
+    let program = in_path("ansible-playbook").ok_or(NOT_INSTALLED)?;
     interpreter(&program)
         .or_else(|| asked(&program))
         .ok_or_else(|| format!("the Python of {} was not found: name it with `--ansible-python`", program.display()))
+}
+
+/// Returns the Python of this machine, for when there is no ansible-core. It need not exist.
+pub(super) fn usual() -> PathBuf {
+    in_path("python3").unwrap_or_else(|| PathBuf::from("/usr/bin/python3"))
+}
+
+fn in_path(program: &str) -> Option<PathBuf> {
+    let folders = std::env::var_os("PATH").unwrap_or_default();
+    std::env::split_paths(&folders).map(|folder| folder.join(program)).find(|path| path.is_file())
 }
 
 /// Returns the Python in the first line of a script.

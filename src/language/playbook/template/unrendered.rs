@@ -7,10 +7,12 @@ use crate::ansible::Variables;
 use crate::inventory::{Node, NodeValue};
 
 /// Variables that a scope has, but does not list, since most tasks do not have them.
-const UNLISTED: [&str; 6] = [
+const UNLISTED: [&str; 8] = [
     "ansible_host",
     "ansible_parent_role_names",
     "ansible_parent_role_paths",
+    "ansible_playbook_python",
+    "ansible_python_interpreter",
     "ansible_role_name",
     "role_name",
     "role_path",
