@@ -1,8 +1,9 @@
 //! The values of Ansible's settings that are kept beside the arguments of a command.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use crate::engine::Gathering;
+use crate::engine::{BecomeSettings, FactCache, Gathering};
 use crate::inventory::{truth, written_path};
 use crate::transport::SshArgumentText;
 
@@ -43,6 +44,34 @@ pub(super) struct Defaults {
     pub(super) retry_files: bool,
     /// `retry_files_save_path`
     pub(super) retry_folder: Option<PathBuf>,
+    /// `hash_behaviour = merge`
+    pub(super) merges_hashes: bool,
+    /// `fact_caching` and the settings that go with it
+    pub(super) cache: CacheSettings,
+    /// `become_method`, `become_exe` and `become_flags`
+    pub(super) r#become: BecomeSettings,
+    /// The opposite of `host_key_checking`
+    pub(super) accepts_new_keys: bool,
+}
+
+/// The settings for the cache of facts.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct CacheSettings {
+    /// Whether `fact_caching` is `jsonfile`.
+    pub(super) in_files: bool,
+    pub(super) folder: Option<PathBuf>,
+    pub(super) prefix: String,
+    pub(super) seconds: Option<u64>,
+}
+
+impl CacheSettings {
+    /// Returns the cache, if facts are kept in files.
+    pub(super) fn cache(&self) -> Option<FactCache> {
+        const DAY: u64 = 86_400;
+        let timeout = Some(Duration::from_secs(self.seconds.unwrap_or(DAY))).filter(|timeout| !timeout.is_zero());
+        let folder = self.folder.clone().filter(|_| self.in_files)?;
+        Some(FactCache { folder, prefix: self.prefix.clone(), timeout })
+    }
 }
 
 /// The settings for vaults, from ansible.cfg and the environment.

@@ -108,9 +108,6 @@ pub(super) fn inventory(connection: &Connection, playbook_dir: Option<&Path>) ->
 
 /// Reads the inventory.
 pub(super) fn load(connection: &Connection, playbook_dir: Option<&Path>) -> Result<Loaded, Exit> {
-    if connection.inventory.is_empty() {
-        return Err(no_inventory());
-    }
     let sources: Vec<PathBuf> = connection.inventory.iter().map(PathBuf::from).collect();
     let ansible = Ansible::of(connection.ansible_python.clone(), playbook_dir.unwrap_or(Path::new("")));
     let loaded = Inventory::from_sources(&Sources {
@@ -122,15 +119,12 @@ pub(super) fn load(connection: &Connection, playbook_dir: Option<&Path>) -> Resu
     loaded.map_err(|error| inventory_fault(&error))
 }
 
-/// Prints the warnings about an inventory, and refuses one without hosts.
+/// Prints the warnings about an inventory.
 pub(super) fn checked(loaded: Loaded) -> Result<Inventory, Exit> {
     let (inventory, warnings) = loaded;
     for warning in warnings {
         let place = warning.place.map(|place| format!("{place}: ")).unwrap_or_default();
         console::say(&format!("[WARNING]: {}", escaped_line(&format!("{place}{}", warning.message))));
-    }
-    if inventory.is_empty() {
-        return Err(refuse(Fault::Input, "the inventory has no hosts"));
     }
     Ok(inventory)
 }

@@ -52,6 +52,10 @@ pub(super) fn options(
     options.r#become = connection.r#become;
     options.force_handlers = connection.defaults.force_handlers;
     options.vault = connection.vault.vault.clone();
+    options.merges_hashes = connection.defaults.merges_hashes;
+    options.fact_cache = connection.defaults.cache.cache();
+    options.become_settings.clone_from(&connection.defaults.r#become);
+    options.host_key_checking = !connection.defaults.accepts_new_keys;
     Ok(options)
 }
 
@@ -132,6 +136,9 @@ pub(super) fn connector(connection: &Connection, run: &Run) -> Result<Arc<SshCon
 pub(super) fn require_hosts(run: &Run) -> Result<(), Exit> {
     if run.plays().is_empty() || run.plays().iter().any(|play| !play.hosts.is_empty()) {
         return Ok(());
+    }
+    if run.options.inventory_sources.is_empty() {
+        return Err(inputs::no_inventory());
     }
     let problems = run.plays().iter().filter_map(|play| play.without_hosts.clone());
     let problems = problems.map(|why| Problem { message: format!("no hosts to run on: {}", why.message), ..why });

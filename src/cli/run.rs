@@ -93,6 +93,7 @@ fn prepared<'a>(arguments: &'a Arguments, path: &Path, row: &Row<'_>) -> Result<
         options.diff = arguments.diff || arguments.connection.defaults.diff;
         options.start_at.clone_from(&arguments.start_at_task);
         options.step = arguments.step;
+        options.flush_cache = arguments.flush_cache;
         options.force_handlers |= arguments.force_handlers;
         options.began = row.began.clone();
         options.number = Some(row.number);

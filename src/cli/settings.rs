@@ -128,6 +128,21 @@ impl Setting {
             "become_password_file" if !connection.ask_become_pass => {
                 connection.become_password_file.get_or_insert_with(path);
             }
+            "hash_behaviour" if self.value == "merge" => defaults.merges_hashes = true,
+            "fact_caching" if self.value.ends_with("jsonfile") => defaults.cache.in_files = true,
+            "fact_caching_connection" => defaults.cache.folder = Some(path()),
+            "fact_caching_prefix" => defaults.cache.prefix = text(),
+            "fact_caching_timeout" => defaults.cache.seconds = Some(self.number()?),
+            "host_key_checking" => defaults.accepts_new_keys = !self.truth()?,
+            "become_method" => defaults.r#become.method = Some(text()),
+            "become_exe" => {
+                defaults.r#become.sudo.exe = Some(text());
+                defaults.r#become.su.exe = Some(text());
+            }
+            "become_flags" => {
+                defaults.r#become.sudo.flags = Some(text());
+                defaults.r#become.su.flags = Some(text());
+            }
             "inventory" | "become_ask_pass" | "become_password_file" | "ask_pass" | "connection_password_file" => {}
             name if name.starts_with("ssh_") && name.ends_with("args") => return self.ssh_arguments(connection),
             name => {
@@ -180,7 +195,7 @@ impl Setting {
         {
             *setting = Some(SshArgumentText { origin: self.written.clone(), text: rest });
         }
-        Ok(said.unchecked.iter().map(|option| format!("{option} in {}", self.written)).collect())
+        Ok(Vec::new())
     }
 
     fn inventories(&self) -> Vec<String> {

@@ -1,14 +1,11 @@
 //! What is known of each setting that has no effect in quorate, or only one possible value.
 
 /// Settings that may only have these values: any other value changes what is done on hosts.
-pub(super) const ONLY_AS: [(&str, &[&str]); 8] = [
+pub(super) const ONLY_AS: [(&str, &[&str]); 5] = [
     ("transport", &["smart", "ssh", "paramiko"]),
     ("executable", &["/bin/sh", "/usr/bin/sh"]),
     ("hash_behaviour", &["replace"]),
     ("error_on_undefined_vars", &["true", "yes", "1", "on"]),
-    ("become_method", &["sudo", "ansible.builtin.sudo"]),
-    ("become_exe", &["sudo"]),
-    ("become_flags", &["-H -S -n", "-H -S"]),
     ("task_timeout", &["0"]),
 ];
 
@@ -67,12 +64,11 @@ pub(super) const BY_ANSIBLE: [&str; 8] = [
 ];
 
 /// Other settings that Ansible has and quorate does not obey. A file may have any names; of the environment, only these are meant for Ansible.
-pub(super) const NOT_OBEYED: [&str; 35] = [
+pub(super) const NOT_OBEYED: [&str; 33] = [
     "ansible_managed",
     "become_plugins",
     "cache_plugins",
     "callback_plugins",
-    "callbacks_enabled",
     "connection_plugins",
     "debug",
     "diff_context",
@@ -86,7 +82,6 @@ pub(super) const NOT_OBEYED: [&str; 35] = [
     "fact_caching_prefix",
     "fact_caching_timeout",
     "facts_modules",
-    "force_color",
     "force_valid_group_names",
     "host_key_checking",
     "inventory_enabled",

@@ -92,6 +92,16 @@ pub struct Options {
     pub vault: Vault,
     /// Whether hosts may lack the variables of encrypted files that no password opens, which is safe for a question that changes nothing.
     pub may_lack_variables: bool,
+    /// `hash_behaviour = merge`: whether a mapping is merged with the mapping of lower precedence instead of replacing it.
+    pub merges_hashes: bool,
+    /// `fact_caching = jsonfile`: where facts are kept between runs.
+    pub fact_cache: Option<FactCache>,
+    /// `--flush-cache`: whether the cached facts of the inventory's hosts are removed before the run.
+    pub flush_cache: bool,
+    /// `--become-method` and the settings for `become`; keywords and variables take precedence.
+    pub become_settings: BecomeSettings,
+    /// `host_key_checking`; variables take precedence.
+    pub host_key_checking: bool,
 }
 
 impl Options {
@@ -139,6 +149,11 @@ impl Options {
             guards: GUARDS,
             vault: Vault::default(),
             may_lack_variables: false,
+            merges_hashes: false,
+            fact_cache: None,
+            flush_cache: false,
+            become_settings: BecomeSettings::default(),
+            host_key_checking: true,
         }
     }
 
@@ -167,4 +182,35 @@ pub enum Gathering {
     Explicit,
     /// All, except rolling plays, but only for hosts about which there are no facts yet. This goes for plays with `gather_facts: true` too.
     Smart,
+}
+
+/// A folder with one JSON file of facts for each host.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FactCache {
+    /// `fact_caching_connection`: the folder.
+    pub folder: PathBuf,
+    /// `fact_caching_prefix`: what the name of each file starts with.
+    pub prefix: String,
+    /// `fact_caching_timeout`: the age at which a file expires; `None` if files never expire.
+    pub timeout: Option<Duration>,
+}
+
+/// How to become another user where no keyword or variable says it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BecomeSettings {
+    /// `become_method`, as it was written; `None` means sudo.
+    pub method: Option<String>,
+    /// How sudo is called.
+    pub sudo: BecomeProgram,
+    /// How su is called.
+    pub su: BecomeProgram,
+}
+
+/// The settings for one method of `become`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BecomeProgram {
+    /// `become_exe`, or `executable` in the method's own section.
+    pub exe: Option<String>,
+    /// `become_flags`, or `flags` in the method's own section.
+    pub flags: Option<String>,
 }

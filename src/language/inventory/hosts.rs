@@ -147,7 +147,7 @@ impl Inventory {
         self.hosts.get(name)
     }
 
-    /// Returns whether the inventory mentions no hosts at all; running on such an inventory is an error.
+    /// Returns whether the inventory mentions no hosts at all.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.hosts.is_empty()

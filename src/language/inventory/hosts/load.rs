@@ -153,6 +153,9 @@ impl<'v> Loader<'v> {
         if is_host_list(source) {
             return Ok(self.host_list(source)?);
         }
+        if source == Path::new("/dev/null") {
+            return Ok(());
+        }
         if !source.exists() {
             let help = "a host list needs a comma, even for one host: `-i h1,`";
             return Err(InventoryError::file(source, "no such inventory file or folder", help));
