@@ -52,6 +52,8 @@ pub(super) struct Defaults {
     pub(super) r#become: BecomeSettings,
     /// The opposite of `host_key_checking`
     pub(super) accepts_new_keys: bool,
+    /// The opposite of `error_on_missing_handler`
+    pub(super) allows_missing_handlers: bool,
 }
 
 /// The settings for the cache of facts.

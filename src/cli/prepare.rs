@@ -52,6 +52,9 @@ pub(super) fn options(
     options.r#become = connection.r#become;
     options.force_handlers = connection.defaults.force_handlers;
     options.vault = connection.vault.vault.clone();
+    options.strategy.clone_from(&connection.defaults.strategy);
+    options.error_on_missing_handler = !connection.defaults.allows_missing_handlers;
+    options.any_errors_fatal = connection.defaults.any_errors_fatal;
     options.merges_hashes = connection.defaults.merges_hashes;
     options.fact_cache = connection.defaults.cache.cache();
     options.become_settings.clone_from(&connection.defaults.r#become);

@@ -241,6 +241,7 @@ fn options(
     let of_day = part.window.as_ref().and_then(|text| crate::engine::window_of_day(text, &jiff::Zoned::now()).ok());
     options.until = part.until.as_ref().map(|window| window.ends).or(of_day);
     options.limit.clone_from(&part.limit);
+    options.strict = part.strict;
     options.managed.clone_from(&connection.defaults.managed);
     options.gathering = connection.defaults.gathering.unwrap_or(Gathering::Implicit);
     options.tags = listing::tags(part, &connection.defaults);

@@ -106,7 +106,7 @@ impl Setting {
             "ansible_managed" if !self.value.contains(['{', '%']) => {
                 defaults.managed = Some(self.value.clone());
             }
-            "strategy" => defaults.strategy = Some(self.strategy()?),
+            "strategy" => defaults.strategy = Some(text()),
             "roles_path" => defaults.roles = self.folders(),
             "collections_path" | "collections_paths" => defaults.collections = self.folders(),
             "tags_run" => defaults.tags = list(&self.value),
@@ -134,6 +134,7 @@ impl Setting {
             "fact_caching_prefix" => defaults.cache.prefix = text(),
             "fact_caching_timeout" => defaults.cache.seconds = Some(self.number()?),
             "host_key_checking" => defaults.accepts_new_keys = !self.truth()?,
+            "error_on_missing_handler" => defaults.allows_missing_handlers = !self.truth()?,
             "become_method" => defaults.r#become.method = Some(text()),
             "become_exe" => {
                 defaults.r#become.sudo.exe = Some(text());
@@ -227,14 +228,6 @@ impl Setting {
             "explicit" => Ok(Gathering::Explicit),
             "smart" => Ok(Gathering::Smart),
             _ => Err(self.expected("expected implicit, explicit or smart")),
-        }
-    }
-
-    fn strategy(&self) -> Result<String, String> {
-        let name = self.value.strip_prefix("ansible.builtin.").unwrap_or(&self.value);
-        match name {
-            "linear" | "free" | "host_pinned" => Ok(name.to_owned()),
-            _ => Err(self.expected("expected linear, free or host_pinned")),
         }
     }
 

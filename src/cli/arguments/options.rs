@@ -109,6 +109,9 @@ pub(in crate::cli) struct Part {
     /// Skip tasks with one of these tags.
     #[arg(long, value_name = "TAGS", value_delimiter = ',')]
     pub(in crate::cli) skip_tags: Vec<String>,
+    /// Refuse the playbook for mistakes that are otherwise only warnings, such as an undefined variable in a task that may be skipped.
+    #[arg(long, env = "QUORATE_STRICT", hide_env_values = true, value_parser = clap::builder::FalseyValueParser::new())]
+    pub(in crate::cli) strict: bool,
     /// Accept downtime for a cluster of one or two members, which cannot stay available during a rolling play.
     #[arg(long)]
     pub(in crate::cli) accept_downtime: bool,

@@ -102,6 +102,14 @@ pub struct Options {
     pub become_settings: BecomeSettings,
     /// `host_key_checking`; variables take precedence.
     pub host_key_checking: bool,
+    /// `--strict`: whether findings that need not stop the run refuse it all the same.
+    pub strict: bool,
+    /// `strategy`, as it was written, for plays without that keyword.
+    pub strategy: Option<String>,
+    /// `error_on_missing_handler`: whether a task fails if it notifies a handler that does not exist.
+    pub error_on_missing_handler: bool,
+    /// `any_errors_fatal`, for plays without that keyword.
+    pub any_errors_fatal: bool,
 }
 
 impl Options {
@@ -154,6 +162,10 @@ impl Options {
             flush_cache: false,
             become_settings: BecomeSettings::default(),
             host_key_checking: true,
+            strict: false,
+            strategy: None,
+            error_on_missing_handler: true,
+            any_errors_fatal: false,
         }
     }
 
