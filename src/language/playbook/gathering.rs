@@ -11,6 +11,10 @@ pub struct Gathering {
     pub arguments: Vec<Entry>,
     /// The task. There is none before the run is prepared, and none in a play that gathers no facts.
     pub task: Option<Box<Task>>,
+    /// `validate_argspec:`: whether the play's variables are checked, or the name of their description.
+    pub argument_spec: Option<Node>,
+    /// The task that checks the variables once the facts are gathered. There is none before the run is prepared.
+    pub validation: Option<Box<Task>>,
 }
 
 impl Gathering {

@@ -34,6 +34,7 @@ impl Reader<'_> {
             "delegate_facts" => into.delegate_facts = self.boolean(entry),
             // Roles are looked for in those of the play, and all modules are built in.
             "collections" => drop(self.texts(entry)),
+            "debugger" => self.debugger(entry),
             "module_defaults" => into.module_defaults = self.module_defaults(entry),
             "throttle" => into.throttle = self.number(entry, 0, true),
             "timeout" => into.timeout = self.number(entry, 0, true),
@@ -41,6 +42,14 @@ impl Reader<'_> {
             _ => return false,
         }
         true
+    }
+
+    /// Warns that no debugger will start.
+    fn debugger(&mut self, entry: &Entry) {
+        if !matches!(entry.value.value, NodeValue::Null) && entry.value.as_str() != Some("never") {
+            let message = "`debugger` has no effect: quorate has no debugger";
+            self.warn(&entry.key_place, message, "see what a task would do with `--check --diff`");
+        }
     }
 
     /// Reads the arguments that tasks get by default: a mapping of modules, or a list of such mappings.

@@ -59,6 +59,7 @@ impl Reader<'_> {
 
     fn block(&mut self, node: &Node, entries: &[Entry]) -> Block {
         let mut block = Block::new(&node.place);
+        let mut lists = Vec::new();
         for entry in entries {
             match self.keyword(entry, Home::Block) {
                 Some(true) => {}
@@ -79,12 +80,20 @@ impl Reader<'_> {
             }
             match entry.key.as_str() {
                 "name" => block.name = self.text(entry),
+                _ => lists.push(entry),
+            }
+        }
+        // The paths of imports see the block's variables, and the handlers of imported roles inherit its keywords.
+        self.around.push(block.directives);
+        for entry in lists {
+            match entry.key.as_str() {
                 "block" => block.block = self.items(entry),
                 "rescue" => block.rescue = self.items(entry),
                 "always" => block.always = self.items(entry),
                 _ => {}
             }
         }
+        block.directives = self.around.pop().unwrap_or_default();
         if block.block.is_empty() && matches!(node.get("block").map(|node| &node.value), Some(NodeValue::Null)) {
             self.problem(&block.place, "the block is empty");
         }

@@ -84,6 +84,7 @@ const KEYWORDS: &[Keyword] = &[
     read("fact_path", PLAY),
     read("roles", PLAY),
     read("vars_prompt", PLAY),
+    read("validate_argspec", PLAY),
     read("user", PLAY),
     // plays, blocks, tasks and handlers
     read("tags", ALL),
@@ -107,7 +108,7 @@ const KEYWORDS: &[Keyword] = &[
     refused("become_flags", ALL, "sudo is called with fixed flags"),
     refused("become_exe", ALL, "`sudo` is the only way to become another user"),
     read("module_defaults", ALL),
-    refused("debugger", ALL, "see what a task would do with `--check --diff`"),
+    read("debugger", ALL),
     read("collections", ALL),
     // blocks and tasks
     read("when", INNER),

@@ -112,6 +112,7 @@ impl Reader<'_> {
             // The name that `remote_user` had first.
             "user" => play.directives.remote_user = self.text(entry),
             "gather_subset" | "gather_timeout" | "fact_path" => play.gathering.arguments.push(entry.clone()),
+            "validate_argspec" => play.gathering.argument_spec = Some(entry.value.clone()),
             "any_errors_fatal" => play.any_errors_fatal = self.boolean(entry),
             "max_fail_percentage" => play.max_fail_percentage = self.percentage(entry),
             "force_handlers" => play.force_handlers = self.boolean(entry),

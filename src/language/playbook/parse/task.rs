@@ -233,7 +233,10 @@ impl Reader<'_> {
         let mut names = Vec::new();
         for node in self.texts(entry) {
             match node.as_str() {
-                Some(name) if is_template(name) => self.problem(&node.place, "`listen` can't be a template"),
+                Some(name) if is_template(name) => {
+                    self.warn(&node.place, "`listen` is not rendered", "write the topic without a template");
+                    names.push(name.to_owned());
+                }
                 Some(name) => names.push(name.to_owned()),
                 None => {}
             }
