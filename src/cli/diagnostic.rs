@@ -7,6 +7,7 @@ use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 
 use super::console;
 use super::exit::Exit;
+use crate::engine::Run;
 use crate::inventory::{Place, Problem};
 use crate::report::{Style, escaped_line};
 
@@ -22,11 +23,13 @@ pub(super) fn refuse(problems: &[Problem]) -> Exit {
     Exit::INPUT
 }
 
-/// Prints what is wrong with tasks that the run may skip, on standard error.
-pub(super) fn warn(doubts: &[Problem]) {
-    if !doubts.is_empty() {
-        let style = Style::for_terminal(console::error_is_terminal());
-        console::say(&all(doubts, Level::WARNING, "; the task will fail if it runs", style));
+/// Prints the findings that do not refuse the run, on standard error. A plan lists them itself.
+pub(super) fn warn(run: &Run) {
+    let style = Style::for_terminal(console::error_is_terminal());
+    for (found, end) in [(run.doubts(), "; the task will fail if it runs"), (run.cautions(), "")] {
+        if !found.is_empty() && run.options.command != "plan" {
+            console::say(&all(found, Level::WARNING, end, style));
+        }
     }
 }
 
@@ -42,7 +45,7 @@ fn all(problems: &[Problem], level: Level<'static>, end: &str, style: Style) -> 
     let mut text: Vec<String> =
         alike.iter().take(MOST).map(|(first, more)| one(first, more, &level, end, &renderer)).collect();
     if alike.len() > MOST {
-        let word = if end.is_empty() { "error" } else { "warning" };
+        let word = if level == Level::ERROR { "error" } else { "warning" };
         text.push(format!("{word}: {} more problems", alike.len() - MOST));
     }
     text.join("\n\n") + "\n"

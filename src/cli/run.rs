@@ -183,7 +183,7 @@ impl<'a> Prepared<'a> {
             None => inputs::inventory(connection, Some(&folder))?,
         };
         let run = Run::prepare(playbook, inventory, options).map_err(|problems| diagnostic::refuse(&problems))?;
-        diagnostic::warn(run.doubts());
+        diagnostic::warn(&run);
         Ok(Self {
             connection,
             run: Arc::new(run),

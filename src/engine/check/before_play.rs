@@ -9,9 +9,9 @@ use crate::playbook::Play;
 
 /// A play that has not started.
 pub(crate) struct BeforePlay<'r> {
-    run: &'r Run,
-    play: &'r Play,
-    planned: &'r Planned,
+    pub(super) run: &'r Run,
+    pub(super) play: &'r Play,
+    pub(super) planned: &'r Planned,
     lists: Lists,
     store: Store,
 }

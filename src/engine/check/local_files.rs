@@ -13,36 +13,36 @@ use crate::engine::run::scope::HostScope;
 use crate::inventory::{Entry, Node, NodeValue, Problem};
 use crate::modules::arguments::{is_template, written};
 use crate::modules::{self, Row, Shape};
-use crate::playbook::{Directives, Scope, Task, Templates, Variable};
+use crate::playbook::{Role, Scope, Templates, Variable};
 
 use super::before_play::BeforePlay;
+use super::problems::{Findings, Weight};
 use super::role_files;
+use super::rule::{CaughtBy, Fault, Rule};
 use super::set_by_tasks::SetByTasks;
-use super::walk::each_with_directives;
+use super::sites::Site;
+use super::trial::{Trial, looks_outside};
 
 /// Finds problems with local files that tasks name, before any host is contacted. Templates are rendered as far as the operator's input allows.
-pub(crate) fn problems(run: &Run) -> Vec<Problem> {
-    let mut problems = Vec::new();
-    let late = SetByTasks::of(run);
-    for (play, planned) in run.each_play() {
-        let before = BeforePlay::of(run, play, planned);
-        each_with_directives(play, &mut |task, chain| {
-            if let Some(row) = modules::find(&task.module).filter(|row| row.preflight_local.is_some()) {
-                let check = TaskFiles { run, planned, task, row, chain, late: &late };
-                problems.extend(check.on_all_hosts(&before));
-            }
-        });
+pub(super) fn problems(rule: &Rule<'_>) -> Findings {
+    let mut found = Findings::default();
+    let late = SetByTasks::of(rule.run);
+    for site in &rule.sites.all {
+        let Some(before) = rule.plays.get(site.play) else { continue };
+        if let Some(row) = site.row().filter(|row| row.preflight_local.is_some()) {
+            let check = TaskFiles { run: rule.run, planned: before.planned, site, row, late: &late };
+            found.weighed(check.on_all_hosts(before), || check.weigh(rule));
+        }
     }
-    problems
+    found
 }
 
 /// The check of one task that names local files.
 struct TaskFiles<'c> {
     run: &'c Run,
     planned: &'c Planned,
-    task: &'c Task,
+    site: &'c Site<'c>,
     row: &'static Row,
-    chain: &'c [&'c Directives],
     late: &'c SetByTasks,
 }
 
@@ -54,16 +54,20 @@ impl TaskFiles<'_> {
         let mut used: Option<Vec<Used>> = None;
         let without_host = self.planned.hosts.is_empty().then(|| before.scope(""));
         for scope in before.scopes().chain(without_host) {
-            let scope = HostScope { chain: self.chain.get(1..).unwrap_or_default(), ..scope };
+            let scope = HostScope { chain: self.site.chain.get(1..).unwrap_or_default(), ..scope };
             // Most hosts share the variables that the arguments use.
             if used.as_ref().is_some_and(|used| used.iter().all(|one| one.is_same_in(&scope))) {
                 continue;
             }
-            let watched = Watched { scope: &scope, used: Mutex::default() };
+            let watched = Watched { scope: &scope, may_look_up: self.site.is_strict, used: Mutex::default() };
             let args = self.arguments(&watched);
             let json = args.to_json();
             if !seen.contains(&json) {
-                problems.extend(self.with_arguments(&args, &scope));
+                let found = self.with_arguments(&args);
+                // A task that is skipped may lack what its arguments need.
+                if !found.is_empty() && !self.is_skipped(&scope) {
+                    problems.extend(found);
+                }
                 seen.push(json);
             }
             used = Some(watched.used.into_inner());
@@ -71,36 +75,54 @@ impl TaskFiles<'_> {
         problems
     }
 
-    fn arguments(&self, scope: &dyn Scope) -> Node {
-        let mut args = filled(self.run, written(self.task, self.row), scope);
+    /// Returns the weight of what is wrong with the task's files.
+    fn weigh(&self, rule: &Rule<'_>) -> Weight {
+        let may_be_made = rule.sites.may_have_made_files(self.site, rule.plays);
+        let fails = |_: &Site<'_>, trial: &Trial<'_>| {
+            let mut args = written(self.site.task, self.row);
+            if let NodeValue::Mapping(entries) = &mut args.value {
+                for entry in entries.iter_mut().filter(|entry| entry.value.as_str().is_some_and(is_template)) {
+                    let value = trial.value(&entry.value).filter(Value::is_string);
+                    entry.value = value.map_or_else(|| entry.value.clone(), |value| placed(&entry.value.place, value));
+                }
+            }
+            role_files::in_written(self.row, self.role(), &mut args);
+            // A fault inside a file is there to stay.
+            let lasts =
+                |problem: &Problem| !may_be_made || problem.place.source.name != self.site.task.place.source.name;
+            self.with_arguments(&args).iter().any(lasts)
+        };
+        rule.weigh([self.site.task], Fault { caught_by: CaughtBy::FailedWhen, fails: &fails, ..Fault::OF_TASK })
+    }
+
+    fn arguments(&self, scope: &Watched<'_>) -> Node {
+        let mut args = filled(self.run, written(self.site.task, self.row), scope);
         as_numbers_were_written(&mut args, self.row, scope, self.late);
-        let role = self.chain.iter().rev().find_map(|directives| directives.role.as_deref());
-        role_files::in_written(self.row, role, &mut args);
+        role_files::in_written(self.row, self.role(), &mut args);
         args
     }
 
-    fn with_arguments(&self, args: &Node, scope: &HostScope<'_>) -> Vec<Problem> {
+    fn role(&self) -> Option<&Role> {
+        self.site.chain.iter().rev().find_map(|directives| directives.role.as_deref())
+    }
+
+    fn with_arguments(&self, args: &Node) -> Vec<Problem> {
         let folder = &self.planned.folder;
         let templates = &self.run.templates;
         let mut found = self.row.preflight_local.map(|check| check(args, folder)).unwrap_or_default();
-        let role = self.chain.iter().rev().find_map(|directives| directives.role.as_deref());
-        if let Some(own) = role.and_then(|role| role_files::lacking(self.row, role, args)) {
+        if let Some(own) = self.role().and_then(|role| role_files::lacking(self.row, role, args)) {
             for problem in found.iter_mut().filter(|problem| problem.help.is_none()) {
                 problem.help = Some(format!("the role does not have {} either", own.display()));
             }
         }
         found.extend(modules::locked_source(self.row, args, folder, templates.vault()));
         found.extend(modules::template::malformed(self.row, args, folder, templates));
-        // A task that is skipped may lack what its arguments need.
-        if !found.is_empty() && self.is_skipped(scope) {
-            found.clear();
-        }
         found
     }
 
     fn is_skipped(&self, scope: &HostScope<'_>) -> bool {
-        let mut conditions = scope.chain.iter().flat_map(|directives| &directives.when);
-        conditions.any(|one| matches!(self.run.templates.holds(std::slice::from_ref(one), scope), Ok(false)))
+        let trial = Trial::new(scope, &|_, _| false);
+        scope.chain.iter().flat_map(|directives| &directives.when).any(|one| trial.holds(one) == Some(false))
     }
 }
 
@@ -127,6 +149,8 @@ impl Used {
 /// The variables of a host, and which of them have been used.
 struct Watched<'s> {
     scope: &'s HostScope<'s>,
+    /// Whether lookups may run before the run. They may start programs and write files.
+    may_look_up: bool,
     used: Mutex<Vec<Used>>,
 }
 
@@ -134,7 +158,7 @@ impl Scope for Watched<'_> {
     fn get(&self, name: &str) -> Option<Variable> {
         let value = self.scope.get(name);
         self.used.lock().push(Used::Variable(name.to_owned(), value.clone()));
-        value
+        value.filter(|value| self.may_look_up || !matches!(value, Variable::Source(node) if looks_outside(node)))
     }
 
     fn names(&self) -> Vec<String> {
@@ -171,7 +195,7 @@ impl Scope for Watched<'_> {
 }
 
 /// Returns the arguments with their templates rendered where possible. An argument that turns out to be `omit` is left out.
-fn filled(run: &Run, mut args: Node, scope: &dyn Scope) -> Node {
+fn filled(run: &Run, mut args: Node, scope: &Watched<'_>) -> Node {
     let NodeValue::Mapping(entries) = &mut args.value else { return args };
     entries.retain_mut(|entry| {
         if let NodeValue::Sequence(items) = &mut entry.value.value {
@@ -179,7 +203,7 @@ fn filled(run: &Run, mut args: Node, scope: &dyn Scope) -> Node {
         }
         let Some(text) = entry.value.as_str().filter(|text| is_template(text)) else { return true };
         // Facts are known only during the run, so a `default` for a missing one says nothing yet.
-        if !Templates::names_in(text, false).facts.is_empty() {
+        if !Templates::names_in(text, false).facts.is_empty() || (!scope.may_look_up && looks_outside(&entry.value)) {
             return true;
         }
         match run.templates.value(&entry.value, scope) {

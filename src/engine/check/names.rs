@@ -3,70 +3,196 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
 
-use crate::engine::run::nodes::texts_of;
+use crate::engine::run::nodes::{innermost, texts_of};
 use crate::engine::run::prepared::Run;
 use crate::engine::run::scope::{BUILT_IN, HostScope};
 use crate::inventory::{Node, Place, Problem};
 use crate::modules;
 use crate::modules::arguments::as_written;
-use crate::playbook::names::{Use, defines, gathered_in, gathers, undefined_in, uses_and_tasks};
+use crate::playbook::names::{Stage, Use, defines, gathered_in, gathers, undefined_in, uses_and_tasks};
 use crate::playbook::template::NamesIn;
 use crate::playbook::{Play, Scope as _, Task, Templates, TextKind, Variable};
 
-use super::before_play::BeforePlay;
-use super::problems::Findings;
+use super::problems::{Findings, Weight};
+use super::rule::{Fault, Moment, Rule};
 use super::set_by_tasks::facts;
-use super::{doubts, role_files, rounds};
+use super::sites::{Site, is_strict_play};
+use super::trial::Trial;
+use super::{role_files, rounds};
 
-/// A template or expression of the playbook, with the names in it.
-type Named = (NamesIn, Use);
+/// A template or expression of the playbook, or a template file, with the names in it.
+struct Named {
+    names: NamesIn,
+    one: Use,
+    kind: TextKind,
+}
 
-/// Finds problems with templates that do not depend on the hosts: in the playbook, in template files, and in the variables that these use; and modules that
-/// are nowhere to be found. With `lacks`, a file of variables could not be read, so that names may be defined there.
-pub(crate) fn problems(run: &Run, lacks: bool) -> Findings {
-    let defined = Defined::of(run, lacks);
-    let (mut all, tasks) = uses_and_tasks(&run.playbook);
+/// Finds problems with templates: in the playbook, in template files, and in the variables that these use.
+pub(super) fn problems(rule: &Rule<'_>, defined: &Defined) -> Findings {
+    let run = rule.run;
+    let (uses, tasks) = uses_and_tasks(&run.playbook);
+    let files: Vec<Use> = tasks.iter().filter_map(|(task, around)| template_file(run, task, around)).collect();
+    let texts = uses.into_iter().map(|one| (if one.bare { TextKind::Expression } else { TextKind::Value }, one));
+    let all = texts.chain(files.into_iter().map(|file| (TextKind::File, file)));
+    let all: Vec<Named> =
+        all.map(|(kind, one)| Named { names: Templates::names_in(&one.text, one.bare), one, kind }).collect();
+    let check = Check { rule, defined, tasks: tasks.into_iter().map(|(task, _)| task).collect() };
     let mut found = Findings::default();
-    for (task, around) in &tasks {
-        found.add(around.is_optional, doubts::no_module(task));
+    for named in &all {
+        let Named { one, kind, .. } = named;
+        let is_certain = || !Templates::may_pass_by(&one.text, one.bare);
+        found.weighed(run.templates.faults_in(&one.text, &one.place, *kind), || check.weigh(named, is_certain()));
     }
-    for one in &all {
-        let kind = if one.bare { TextKind::Expression } else { TextKind::Value };
-        found.add(one.is_optional, run.templates.faults_in(&one.text, &one.place, kind));
-    }
-    for file in tasks.iter().filter_map(|(task, around)| template_file(run, task, around)) {
-        found.add(file.is_optional, run.templates.faults_in(&file.text, &file.place, TextKind::File));
-        all.push(file);
-    }
-    found.problems.extend(tasks.iter().filter_map(|(task, _)| run.templates.unreadable(&task.args)));
-    let sets_facts = tasks.iter().any(|(task, _)| task.may_set_facts());
-    // What must be right comes first, since each problem is reported once.
-    let all = all.into_iter().map(|one| (Templates::names_in(&one.text, one.bare), one));
-    let (optional, certain): (Vec<Named>, Vec<Named>) = all.partition(|(_, one)| one.is_optional);
-    for (is_optional, uses) in [(false, certain), (true, optional)] {
-        for (names, one) in uses.iter().filter(|_| !defined.is_open) {
-            found.add(is_optional, undefined_in(one, names, &run.templates, &defined.known));
+    let sets_facts = check.tasks.iter().any(|task| task.may_set_facts());
+    for named in &all {
+        let Named { names, one, .. } = named;
+        let mut undefined = Vec::new();
+        if !defined.is_open {
+            undefined.extend(undefined_in(one, names, &run.templates, &defined.known));
         }
-        for (names, one) in uses.iter().filter(|_| !sets_facts) {
-            found.add(is_optional, defined.missing_facts(&one.text, &one.place, names, one));
+        if !sets_facts {
+            undefined.extend(defined.missing_facts(&one.text, &one.place, names, one));
         }
-        // A variable of the playbook is itself one of the texts, so its fault may be known.
-        let reported = found.places();
-        let of_variables = variables(run, &uses, &defined).into_iter();
-        found.add(is_optional, of_variables.filter(|problem| !reported.contains(&problem.place.to_string())));
+        if undefined.is_empty() {
+            found.problems.extend(check.too_early(named));
+        }
+        found.weighed(undefined, || check.weigh(named, false));
     }
+    check.variables(&all, &mut found);
     if found.problems.is_empty() {
         found.problems = rounds::on_paper(run);
     }
     found
 }
 
+/// The check of a playbook's templates.
+struct Check<'c> {
+    rule: &'c Rule<'c>,
+    defined: &'c Defined,
+    /// The tasks that uses refer to.
+    tasks: Vec<&'c Task>,
+}
+
+impl Check<'_> {
+    /// Returns the weight of what is wrong with a text. With `is_certain`, it fails whatever the variables are.
+    fn weigh(&self, named: &Named, is_certain: bool) -> Weight {
+        let one = &named.one;
+        if self.is_strict(one) && !one.is_optional {
+            return Weight::Refusal;
+        }
+        match one.stage {
+            Stage::Play => Weight::Refusal,
+            Stage::Perhaps => Weight::Caution,
+            _ => with_fault(named, is_certain, |fault| self.rule.weigh(self.tasks_of(one), fault)),
+        }
+    }
+
+    fn is_strict(&self, one: &Use) -> bool {
+        let Some(before) = self.rule.plays.get(one.play) else { return false };
+        // The variables of a play count where a task uses them.
+        let is_of_play = || {
+            let mut places = before.play.directives.vars.iter().map(|entry| &entry.value.place);
+            places.any(|place| {
+                place.source.name == one.place.source.name && (place.start..=place.end).contains(&one.place.start)
+            })
+        };
+        let mut sites = self.tasks_of(one).filter_map(|task| self.rule.sites.of_task(task));
+        self.rule.run.options.strict
+            || is_strict_play(before.play)
+            || (sites.any(|site| site.is_strict) && !is_of_play())
+    }
+
+    fn tasks_of(&self, one: &Use) -> impl Iterator<Item = &Task> {
+        self.tasks.get(one.tasks.clone()).unwrap_or_default().iter().copied()
+    }
+
+    /// Finds a name that stops the run although it is defined somewhere: only for other hosts, or only by a later task.
+    fn too_early(&self, named: &Named) -> Option<Problem> {
+        let (rule, one) = (self.rule, &named.one);
+        let site = rule.sites.of_task(self.tasks_of(one).next()?).filter(|site| !site.around.is_optional)?;
+        let host = rule.plays.get(site.play)?.planned.hosts.first()?;
+        let is_missing = |name: &&String| {
+            !rule.elsewhere.contains(*name)
+                && !rule.run.vars.get(host).is_some_and(|vars| vars.contains_key(*name))
+                && !name.starts_with("ansible_")
+                && !one.locals.contains(name)
+                && !one.guarded.contains(name)
+                && !rule.sites.may_be_set(name, site)
+        };
+        let name = named.names.undeclared.iter().find(is_missing)?;
+        if matches!(one.stage, Stage::Play | Stage::Perhaps)
+            || !with_fault(named, false, |fault| rule.stops_the_run(site, fault))
+        {
+            return None;
+        }
+        let why = match self.defined.known.contains(name) {
+            true if self.defined.set_later.contains(name) => "is not defined yet: only a later task sets it",
+            true => "is not defined for the hosts of this play",
+            false => "is not defined yet",
+        };
+        let place = rule.run.templates.place_of(name, &one.text, &one.place, one.bare);
+        Some(Problem::new(&place, format!("`{name}` {why}")))
+    }
+
+    /// Finds problems with the variables that templates use, as far as the operator wrote these. Every host is checked, since each may have its own.
+    fn variables(&self, all: &[Named], found: &mut Findings) {
+        let (strict, lenient): (Vec<&Named>, Vec<&Named>) =
+            all.iter().partition(|named| !named.one.is_optional && self.is_strict(&named.one));
+        // A variable of the playbook is itself one of the texts, so its fault may be known.
+        add_new(found, Weight::Refusal, Walk::new(self.rule, self.defined).all(&strict, usize::MAX));
+        let doubtful = Walk::new(self.rule, self.defined).all(&lenient, usize::MAX);
+        if doubtful.is_empty() {
+            return;
+        }
+        // A fault is reported for its first use, but any use may make it weigh more.
+        for named in lenient.into_iter().filter(|named| !matches!(named.one.stage, Stage::Perhaps)) {
+            let problems = Walk::new(self.rule, self.defined).all(&[named], 1);
+            if !problems.is_empty() {
+                add_new(found, self.weigh(named, false), problems);
+            }
+        }
+        add_new(found, Weight::Caution, doubtful);
+    }
+}
+
+/// Adds the problems whose places have no finding of this weight yet.
+fn add_new(found: &mut Findings, weight: Weight, problems: Vec<Problem>) {
+    if problems.is_empty() {
+        return;
+    }
+    let reported = found.places(weight);
+    found.add(weight, problems.into_iter().filter(|problem| !reported.contains(&problem.place.to_string())));
+}
+
+/// Describes a text that may fail to the rule.
+fn with_fault<T>(named: &Named, is_certain: bool, ask: impl FnOnce(Fault<'_>) -> T) -> T {
+    let Named { one, kind, .. } = named;
+    let fails = |site: &Site<'_>, trial: &Trial<'_>| match one.stage {
+        // Ansible renders none of a `meta` task's keywords.
+        Stage::Task | Stage::Keyword(_) if site.task.module == "meta" => false,
+        Stage::Keyword(pick) if innermost(&site.chain, pick).is_none_or(|node| node.place.start != one.place.start) => {
+            false
+        }
+        // Such a doubt makes the task fail on every host, so it must not depend on one host's variables.
+        Stage::Result => is_certain || trial.lacks(&one.text, one.bare),
+        _ => is_certain || trial.fails(&one.text, &one.place, *kind),
+    };
+    let moment = match one.stage {
+        Stage::Condition => Moment::Condition(&one.place),
+        Stage::Items => Moment::Items,
+        _ => Moment::Task,
+    };
+    ask(Fault { moment, is_optional: one.is_optional, locals: &one.locals, fails: &fails, ..Fault::OF_TASK })
+}
+
 /// What the templates of a run may use.
-struct Defined {
+pub(super) struct Defined {
     /// All names that are defined anywhere.
     known: BTreeSet<String>,
     /// Those of them that tasks set.
     set_later: BTreeSet<String>,
+    /// Those that come neither from tasks nor from the inventory, and the names that only loops have.
+    pub(super) elsewhere: BTreeSet<String>,
     /// For each play, whether facts were gathered by then.
     gathers: Vec<bool>,
     /// Whether files that were not read may define more names.
@@ -74,16 +200,23 @@ struct Defined {
 }
 
 impl Defined {
-    fn of(run: &Run, lacks: bool) -> Self {
+    /// With `lacks`, a file of variables could not be read, so that names may be defined there.
+    pub(super) fn of(run: &Run, lacks: bool) -> Self {
         let set_later = defines(&run.playbook);
-        let mut known = defined_names(run);
+        let mut elsewhere = defined_names(run);
+        elsewhere.extend(BUILT_IN.iter().map(|name| (*name).to_owned()));
+        elsewhere.extend(run.options.user.is_some().then(|| "ansible_user".to_owned()));
+        elsewhere.extend(run.playbook.lost.iter().cloned());
+        let mut known = elsewhere.clone();
+        known.extend(run.vars.values().flat_map(|vars| vars.keys()).collect::<HashSet<_>>().into_iter().cloned());
         known.extend(set_later.iter().cloned());
-        known.extend(BUILT_IN.iter().map(|name| (*name).to_owned()));
-        known.extend(run.options.user.is_some().then(|| "ansible_user".to_owned()));
         known.extend(facts(run));
-        known.extend(run.playbook.lost.iter().cloned());
+        for play in &run.playbook.plays {
+            play.each_task(&mut |task| elsewhere.extend(task.loop_control.index_var.clone()));
+        }
+        elsewhere.extend(["ansible_loop", "ansible_loop_var", "ansible_index_var"].map(str::to_owned));
         let is_open = lacks || run.playbook.plays.iter().any(Play::is_open);
-        Self { known, set_later, gathers: gathers(&run.playbook), is_open }
+        Self { known, set_later, elsewhere, gathers: gathers(&run.playbook), is_open }
     }
 
     /// Finds the facts in a text that are not gathered where it is used.
@@ -108,27 +241,6 @@ fn template_file(run: &Run, task: &Task, around: &Use) -> Option<Use> {
     Some(Use { text: place.source.text.clone(), place, locals, ..around.clone() })
 }
 
-/// Finds problems with the variables that templates use, as far as the operator wrote these. Every host is checked, since each may have its own.
-fn variables(run: &Run, all: &[Named], defined: &Defined) -> Vec<Problem> {
-    let mut walk = Walk { run, defined, needs: HashMap::new(), reported: HashSet::new(), problems: Vec::new() };
-    for (index, (play, planned)) in run.each_play().enumerate() {
-        let of_play: BTreeSet<&str> = play.directives.vars.iter().map(|entry| entry.key.as_str()).collect();
-        let here: Vec<&Named> = all.iter().filter(|(_, one)| one.play == index).collect();
-        if here.is_empty() {
-            continue;
-        }
-        for scope in BeforePlay::of(run, play, planned).scopes() {
-            let mut done = HashSet::new();
-            for (names, one) in &here {
-                for name in names.undeclared.iter().filter(|name| is_the_plays(one, name, &of_play)) {
-                    walk.variable(name, &scope, one, &mut Vec::new(), &mut done);
-                }
-            }
-        }
-    }
-    walk.problems
-}
-
 /// Whether the name refers to the play's variable there, and not to the `vars:` of a task or a block.
 fn is_the_plays(one: &Use, name: &str, of_play: &BTreeSet<&str>) -> bool {
     one.locals.iter().filter(|local| *local == name).count() <= usize::from(of_play.contains(name))
@@ -139,6 +251,7 @@ type Needs = Rc<[(String, Place)]>;
 
 struct Walk<'w> {
     run: &'w Run,
+    rule: &'w Rule<'w>,
     defined: &'w Defined,
     /// The names that the variable at each place uses, each with its own place. They are kept, since hosts share most of their variables.
     needs: HashMap<(usize, usize), Needs>,
@@ -146,7 +259,31 @@ struct Walk<'w> {
     problems: Vec<Problem>,
 }
 
-impl Walk<'_> {
+impl<'w> Walk<'w> {
+    fn new(rule: &'w Rule<'w>, defined: &'w Defined) -> Self {
+        Self { run: rule.run, rule, defined, needs: HashMap::new(), reported: HashSet::new(), problems: Vec::new() }
+    }
+
+    /// Returns the problems with the variables behind these texts, on this many hosts of each play.
+    fn all(mut self, all: &[&Named], hosts: usize) -> Vec<Problem> {
+        for (index, before) in self.rule.plays.iter().enumerate() {
+            let here: Vec<&&Named> = all.iter().filter(|named| named.one.play == index).collect();
+            if here.is_empty() {
+                continue;
+            }
+            let of_play: BTreeSet<&str> = before.play.directives.vars.iter().map(|entry| entry.key.as_str()).collect();
+            for scope in before.scopes().take(hosts) {
+                let mut done = HashSet::new();
+                for Named { names, one, .. } in here.iter().copied().copied() {
+                    for name in names.undeclared.iter().filter(|name| is_the_plays(one, name, &of_play)) {
+                        self.variable(name, &scope, one, &mut Vec::new(), &mut done);
+                    }
+                }
+            }
+        }
+        self.problems
+    }
+
     fn variable(
         &mut self,
         name: &str,
@@ -237,10 +374,9 @@ fn key(place: &Place) -> (usize, usize) {
     (std::sync::Arc::as_ptr(&place.source).addr(), place.start)
 }
 
-/// Returns all names that any host or play defines.
+/// Returns all names that `-e`, roles and files of variables define.
 fn defined_names(run: &Run) -> BTreeSet<String> {
-    let mut names: BTreeSet<String> = run.vars.values().flat_map(|vars| vars.keys().cloned()).collect();
-    names.extend(run.options.extra.iter().map(|entry| entry.key.clone()));
+    let mut names: BTreeSet<String> = run.options.extra.iter().map(|entry| entry.key.clone()).collect();
     let roles = run.playbook.plays.iter().flat_map(Play::all_roles);
     names
         .extend(roles.flat_map(|role| {

@@ -5,36 +5,58 @@ use crate::engine::run::prepared::Run;
 use crate::inventory::{Inventory, Problem};
 use crate::playbook::Playbook;
 
+use super::before_play::BeforePlay;
 use super::guards::{guards_of, misplaced_guards};
-use super::problems::Findings;
+use super::problems::{Findings, with_help};
+use super::rule::Rule;
+use super::sites::Sites;
 use super::variable_files::{locked_files, read_vars_files};
-use super::{gathering, local_files, names, plays, routes, tasks};
+use super::{exempt, gathering, local_files, names, plays, routes, tasks, unreachable};
 
 /// Checks everything, whatever else is wrong, so that all problems are reported at once.
 pub(crate) fn checked(playbook: Playbook, inventory: Inventory, options: Options) -> Result<Run, Vec<Problem>> {
     let (guards, of_guards) = guards_of(&options, &inventory);
     let mut run = Run::unchecked(playbook, inventory, options, guards);
-    let mut findings = Findings { problems: run.playbook.faults.clone(), doubts: Vec::new() };
+    let mut findings = Findings { problems: run.playbook.faults.clone(), ..Findings::default() };
     findings.problems.extend(of_guards);
-    findings.append(tasks::problems(&run));
+    findings.append(tasks::without_hosts(&run));
     if let Err(problems) = find_hosts(&mut run) {
         // Without the hosts of the plays, the other checks would miss variables and facts.
         findings.problems.extend(problems);
         return Err(without_secrets(&run, findings.problems));
     }
     findings.problems.extend(gathering::plan(&mut run));
-    check_variables(&mut run, &mut findings);
-    let (of_routes, warning) = routes::problems(&run);
-    findings.problems.extend(of_routes);
-    run.warnings.extend(warning);
-    run.warnings.extend(misplaced_guards(&run));
-    findings.problems.extend(local_files::problems(&run));
+    let mut unread = locked_files(&mut run);
+    unread.extend(read_vars_files(&mut run));
+    let lacks_files = !unread.is_empty();
+    findings.problems.extend(unread);
+    let warnings = check_tasks(&run, lacks_files, &mut findings);
+    run.warnings.extend(warnings);
     findings.remove_repeated();
     if !findings.problems.is_empty() {
         return Err(without_secrets(&run, findings.problems));
     }
     run.doubts = without_secrets(&run, findings.doubts);
+    run.cautions = without_secrets(&run, findings.cautions);
+    if run.options.command == "plan" {
+        let listed: Vec<String> = run.doubts.iter().chain(&run.cautions).map(with_help).collect();
+        run.warnings.extend(listed);
+    }
     Ok(run)
+}
+
+/// Finds the faults that show when tasks run, and returns other warnings. With `lacks_files`, a file of variables could not be read.
+fn check_tasks(run: &Run, lacks_files: bool, findings: &mut Findings) -> Vec<String> {
+    let plays: Vec<BeforePlay<'_>> =
+        run.each_play().map(|(play, planned)| BeforePlay::of(run, play, planned)).collect();
+    let defined = names::Defined::of(run, lacks_files);
+    let rule = Rule { run, plays: &plays, sites: Sites::of(run, &plays), elsewhere: &defined.elsewhere };
+    findings.append(tasks::problems(&rule));
+    findings.append(names::problems(&rule, &defined));
+    let (of_routes, warning) = routes::problems(run);
+    findings.weighed(of_routes, || unreachable::weight(&rule));
+    findings.append(local_files::problems(&rule));
+    warning.into_iter().chain(misplaced_guards(run)).chain(exempt::named(&rule)).collect()
 }
 
 /// Gives each play its hosts. The inventory need not list this machine, which then gets its variables here.
@@ -48,15 +70,6 @@ fn find_hosts(run: &mut Run) -> Result<(), Vec<Problem>> {
     run.plays = plays;
     run.warnings.extend(warnings);
     Ok(())
-}
-
-/// Reads the files of variables, and checks the names that templates use.
-fn check_variables(run: &mut Run, findings: &mut Findings) {
-    let mut unread = locked_files(run);
-    unread.extend(read_vars_files(run));
-    let lacks_files = !unread.is_empty();
-    findings.problems.extend(unread);
-    findings.append(names::problems(run, lacks_files));
 }
 
 fn without_secrets(run: &Run, problems: Vec<Problem>) -> Vec<Problem> {

@@ -5,35 +5,63 @@ use std::collections::HashSet;
 use crate::inventory::{Place, Problem, nearest};
 use crate::playbook::Task;
 
+/// What a finding means for the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Weight {
+    /// It may never matter.
+    Caution,
+    /// Its task fails if it runs.
+    Doubt,
+    /// It ends the run before it starts.
+    Refusal,
+}
+
 /// What the static checks have found.
 #[derive(Default)]
 pub(crate) struct Findings {
-    /// What ends the run before it starts.
     pub(crate) problems: Vec<Problem>,
-    /// What only counts if a task runs that may be skipped.
     pub(crate) doubts: Vec<Problem>,
+    pub(crate) cautions: Vec<Problem>,
 }
 
 impl Findings {
-    pub(crate) fn add(&mut self, is_optional: bool, found: impl IntoIterator<Item = Problem>) {
-        if is_optional { &mut self.doubts } else { &mut self.problems }.extend(found);
+    pub(crate) fn add(&mut self, weight: Weight, found: impl IntoIterator<Item = Problem>) {
+        match weight {
+            Weight::Caution => self.cautions.extend(found),
+            Weight::Doubt => self.doubts.extend(found),
+            Weight::Refusal => self.problems.extend(found),
+        }
     }
 
-    /// Returns the places of everything found so far.
-    pub(crate) fn places(&self) -> HashSet<String> {
-        self.problems.iter().chain(&self.doubts).map(|problem| problem.place.to_string()).collect()
+    /// Adds problems of one weight, which is only determined if there are any.
+    pub(super) fn weighed(&mut self, found: impl IntoIterator<Item = Problem>, weigh: impl FnOnce() -> Weight) {
+        let mut found = found.into_iter().peekable();
+        if found.peek().is_some() {
+            self.add(weigh(), found);
+        }
+    }
+
+    /// Returns the places of everything of at least this weight.
+    pub(crate) fn places(&self, weight: Weight) -> HashSet<String> {
+        let all = [(Weight::Caution, &self.cautions), (Weight::Doubt, &self.doubts), (Weight::Refusal, &self.problems)];
+        let enough = all.into_iter().filter(|(own, _)| *own >= weight).flat_map(|(_, found)| found);
+        enough.map(|problem| problem.place.to_string()).collect()
     }
 
     pub(super) fn append(&mut self, other: Self) {
         self.problems.extend(other.problems);
         self.doubts.extend(other.doubts);
+        self.cautions.extend(other.cautions);
     }
 
-    /// Keeps only the first of findings with the same place and message.
+    /// Keeps only the first of findings with the same place and message, and no caution about the place of a doubt.
     pub(super) fn remove_repeated(&mut self) {
         let mut seen = HashSet::new();
-        self.problems.retain(|problem| seen.insert(problem.to_string()));
-        self.doubts.retain(|doubt| seen.insert(doubt.to_string()));
+        for found in [&mut self.problems, &mut self.doubts, &mut self.cautions] {
+            found.retain(|problem| seen.insert(problem.to_string()));
+        }
+        let graver = self.places(Weight::Doubt);
+        self.cautions.retain(|caution| !graver.contains(&caution.place.to_string()));
     }
 }
 

@@ -6,50 +6,100 @@ use std::sync::Arc;
 
 use jiff::Zoned;
 
+use crate::ansible::Kind;
 use crate::engine::run::nodes::texts_of;
 use crate::engine::run::prepared::Run;
 use crate::engine::run::window::window_end;
 use crate::inventory::{Node, NodeValue, Place, Problem, Source};
 use crate::modules::arguments::{check_args, is_template};
 use crate::modules::{self, AllGuards, table};
-use crate::playbook::{Directives, Handler, Item, Play, Rolling, Task, TextKind};
+use crate::playbook::{Directives, Handler, Item, Play, Rolling, Task, Templates, TextKind};
 
-use super::problems::{Findings, did_you_mean};
-use super::walk::{action, each_with_directives, starts_at};
+use super::problems::{Findings, Weight, did_you_mean};
+use super::rule::{CaughtBy, Fault, Rule};
+use super::sites::{Site, is_strict_play};
+use super::trial::Trial;
+use super::walk::{action, starts_at};
 use super::{defaults, doubts, must_succeed, turns};
 
-/// Finds problems with tasks, handlers and rolling plays, and with the names on the command line. Also returns what is wrong with the arguments of tasks
-/// that the run may skip.
-pub(crate) fn problems(run: &Run) -> Findings {
-    let mut problems = Vec::new();
-    let mut doubts = Vec::new();
+/// Finds problems with rolling plays, with quorate's own modules, and with the names on the command line.
+pub(crate) fn without_hosts(run: &Run) -> Findings {
+    let mut found = Findings::default();
     let mut found_start = run.options.start_at.is_none();
     let mut names = Vec::new();
     for play in &run.playbook.plays {
-        let handlers = LazyCell::new(|| names_of_handlers(play));
-        each_with_directives(play, &mut |task, chain| {
-            let is_apart = !Arc::ptr_eq(&task.place.source, &play.place.source);
-            let is_optional = is_apart && doubts::may_be_skipped(task, chain);
-            if is_optional { &mut doubts } else { &mut problems }.extend(with_defaults(task, chain));
-            if !task.directives.notify.is_empty() {
-                problems.extend(handlers.iter().flat_map(|known| unknown_handlers(known, task)));
-            }
-        });
-        problems.extend(rolling(play, &run.guards));
-        problems.extend(turns::on_paper(play));
-        problems.extend(must_succeed::on_paper(play));
+        found.problems.extend(rolling(play, &run.guards));
+        found.problems.extend(turns::on_paper(play));
+        found.problems.extend(must_succeed::on_paper(play));
         play.each_task(&mut |task| {
             found_start |= run.options.start_at.as_deref().is_some_and(|name| starts_at(task, name));
-            names.extend(task.name.as_ref().and_then(Node::as_str).map(ToOwned::to_owned));
+            names.extend(task.name.as_ref().and_then(Node::as_str));
         });
     }
     if let Some(name) = run.options.start_at.as_ref().filter(|_| !found_start) {
         let mut problem = Problem::new(&command_line("<--start-at-task>", name), format!("there is no task `{name}`"));
-        problem.help = did_you_mean(name, names.iter().map(String::as_str));
-        problems.push(problem);
+        problem.help = did_you_mean(name, names);
+        found.problems.push(problem);
     }
-    problems.extend(unknown_tags(run));
-    Findings { problems, doubts }
+    let is_strict = run.options.strict || run.playbook.plays.iter().any(is_strict_play);
+    found.add(if is_strict { Weight::Refusal } else { Weight::Caution }, unknown_tags(run));
+    found
+}
+
+/// Finds problems with the modules that tasks call, with their arguments, and with the handlers that they notify.
+pub(super) fn problems(rule: &Rule<'_>) -> Findings {
+    let mut found = Findings::default();
+    let plays = rule.run.playbook.plays.iter();
+    let handlers: Vec<_> = plays.map(|play| LazyCell::new(|| names_of_handlers(play))).collect();
+    for site in &rule.sites.all {
+        let (task, Some(before)) = (site.task, rule.plays.get(site.play)) else { continue };
+        let is_apart = !Arc::ptr_eq(&task.place.source, &before.play.place.source);
+        let fault = Fault { is_optional: is_apart && may_be_skipped(rule, site), ..Fault::OF_TASK };
+        found.weighed(doubts::no_module(task), || of_missing(rule, site, fault));
+        let of_arguments = Fault { caught_by: CaughtBy::FailedWhen, ..fault };
+        found.weighed(with_defaults(task, &site.chain), || rule.weigh([task], of_arguments));
+        found.weighed(rule.run.templates.unreadable(&task.args), || rule.weigh([task], Fault::OF_TASK));
+        if site.chain.iter().any(|directives| !directives.notify.is_empty())
+            && let Some(known) = handlers.get(site.play).and_then(|known| known.as_ref())
+        {
+            let fails = |site: &Site<'_>, _: &Trial<'_>| surely_changes(rule.run, site.task);
+            let fault = Fault { caught_by: CaughtBy::Rescue, fails: &fails, ..Fault::OF_TASK };
+            let weigh = || Some(rule.weigh([task], fault)).filter(|weight| *weight == Weight::Refusal);
+            found.weighed(unknown_handlers(known, &site.chain), || weigh().unwrap_or(Weight::Caution));
+        }
+    }
+    found
+}
+
+/// Whether a condition or a loop may skip a task, or an include that brings it.
+fn may_be_skipped(rule: &Rule<'_>, site: &Site<'_>) -> bool {
+    let include = site.around.include.and_then(|number| rule.sites.all.get(number));
+    doubts::may_be_skipped(site.task, &site.chain) || include.is_some_and(|include| may_be_skipped(rule, include))
+}
+
+/// Returns the weight of a module that is missing, or of the file or role that an include names.
+fn of_missing(rule: &Rule<'_>, site: &Site<'_>, fault: Fault<'_>) -> Weight {
+    let task = site.task;
+    let is_asked = || rule.run.templates.ansible().find(Kind::Module, &task.module, &[], &[]).is_ok();
+    let is_module = task.missing.is_some() && task.module.contains('.');
+    // Ansible finds that while it reads the playbook.
+    if is_module && !fault.is_optional && site.around.include.is_none() && is_asked() {
+        return Weight::Refusal;
+    }
+    if is_module && fault.is_optional {
+        return Weight::Doubt;
+    }
+    let caught_by = if task.module == "include_tasks" { CaughtBy::Rescue } else { CaughtBy::IgnoreErrors };
+    rule.weigh([task], Fault { caught_by, ..fault })
+}
+
+/// Whether a task reports a change whenever it succeeds.
+fn surely_changes(run: &Run, task: &Task) -> bool {
+    if let Some(conditions) = &task.changed_when {
+        return conditions.iter().all(|condition| condition.text.eq_ignore_ascii_case("true"));
+    }
+    let may_be_done = || ["creates", "removes"].iter().any(|word| task.args.to_json().to_string().contains(word));
+    ["command", "shell", "raw", "script"].contains(&task.module.as_str()) && !run.options.check && !may_be_done()
 }
 
 /// Finds problems with a task that `by` includes during the run: the same rules hold as for the tasks of the playbook.
@@ -90,11 +140,10 @@ fn one(task: &Task) -> Vec<Problem> {
     problems
 }
 
-/// Finds handlers that a task notifies and the play does not have. Names with templates are checked during the run. The parser has the same words
-/// for what it finds, so that each fault is reported once.
-fn unknown_handlers(known: &[String], task: &Task) -> Vec<Problem> {
+/// Finds handlers that a task notifies and the play does not have. Names with templates are checked during the run.
+fn unknown_handlers(known: &[String], chain: &[&Directives]) -> Vec<Problem> {
     let mut problems = Vec::new();
-    for node in &task.directives.notify {
+    for node in chain.iter().flat_map(|directives| &directives.notify) {
         for one in node.as_sequence().unwrap_or(std::slice::from_ref(node)) {
             let Some(name) = one.as_str().filter(|name| !is_template(name) && !known.iter().any(|known| known == name))
             else {
@@ -147,7 +196,7 @@ fn is_one(node: &Node) -> bool {
     }
 }
 
-/// Finds tags on the command line that no task has. Ansible would silently run nothing.
+/// Finds tags that are chosen or skipped, and that no task has. Ansible says nothing about them.
 fn unknown_tags(run: &Run) -> Vec<Problem> {
     let mut known: BTreeSet<&str> = ["all", "always", "never", "tagged", "untagged"].into();
     if run.playbook.plays.iter().any(Play::is_open) {
@@ -168,7 +217,10 @@ fn unknown_tags(run: &Run) -> Vec<Problem> {
     asked
         .filter(|(_, tag)| !known.contains(tag.as_str()))
         .map(|(option, tag)| {
-            let mut problem = Problem::new(&command_line(option, tag), format!("no task has the tag `{tag}`"));
+            let arguments = &run.options.arguments;
+            let is_typed = arguments.is_empty() || arguments.iter().any(|word| word.contains(tag.as_str()));
+            let place = command_line(if is_typed { option } else { "<[tags] of Ansible's settings>" }, tag);
+            let mut problem = Problem::new(&place, format!("no task has the tag `{tag}`"));
             problem.help = did_you_mean(tag, known.iter().copied());
             problem
         })
@@ -204,8 +256,9 @@ pub(crate) fn flaw(run: &Run, task: &Task, chain: &[&Directives]) -> Option<Prob
 }
 
 fn in_late_conditions(run: &Run, task: &Task) -> Option<Problem> {
-    let judging = task.changed_when.iter().chain(&task.failed_when).flatten();
-    let mut conditions = judging.chain(&task.until).chain(&task.loop_control.break_when);
+    let judging = task.changed_when.iter().chain(&task.failed_when);
+    // The other conditions of a list are only evaluated if the first holds.
+    let mut conditions = judging.chain([&task.until, &task.loop_control.break_when]).filter_map(|list| list.first());
     conditions.find_map(|condition| in_text(run, &condition.text, &condition.place, TextKind::Expression))
 }
 
@@ -219,6 +272,7 @@ fn in_notify(run: &Run, chain: &[&Directives]) -> Option<Problem> {
 
 fn in_text(run: &Run, text: &str, place: &Place, kind: TextKind) -> Option<Problem> {
     let own = run.templates.faults_in(text, place, kind).into_iter().next();
+    let own = own.filter(|_| !Templates::may_pass_by(text, kind == TextKind::Expression));
     own.or_else(|| run.doubts.iter().find(|doubt| is_about(doubt, place)).cloned())
 }
 

@@ -52,6 +52,8 @@ pub(crate) struct Engine<'r> {
     pub(crate) interrupt: Interrupt,
     /// Permission to change hosts; a check run has none.
     pub(crate) permit: Option<Permit>,
+    /// The right of tasks with `check_mode: false` to change hosts in a check run. A plan has none.
+    pub(crate) exempt_permit: Option<Permit>,
     pub(crate) operator: Operator,
     pub(crate) locks: Locks,
     /// The secrets that the operator gave outside the inventory.
@@ -80,8 +82,9 @@ impl<'r> Engine<'r> {
             connections: Connections::new(means.connector, means.login_password, means.become_password, patience),
             emitter: means.emitter,
             interrupt: means.interrupt,
-            // This is the only place that lets a run change hosts.
+            // These are the only places that let a run change hosts.
             permit: (!run.options.check).then(Permit::of_a_real_run),
+            exempt_permit: (run.options.check && run.options.command != "plan").then(Permit::of_a_real_run),
             operator: means.operator,
             locks: Locks::default(),
             secrets: means.secrets,

@@ -28,6 +28,8 @@ pub struct Run {
     pub(crate) warnings: Vec<String>,
     /// What is wrong with tasks that may be skipped.
     pub(crate) doubts: Vec<Problem>,
+    /// What looks wrong, but may never matter.
+    pub(crate) cautions: Vec<Problem>,
     /// The guards that are built in or described in the inventory.
     pub(crate) guards: AllGuards,
     /// The inventory after each task that added hosts or groups.
@@ -61,6 +63,7 @@ impl Run {
             warnings: playbook.warnings.iter().map(ToString::to_string).collect(),
             plays: Vec::new(),
             doubts: Vec::new(),
+            cautions: Vec::new(),
             worlds: Worlds::default(),
             playbook,
             inventory,
@@ -101,10 +104,16 @@ impl Run {
         &self.warnings
     }
 
-    /// Returns what is wrong with tasks of roles and included files that this run may skip. Such a task fails if it runs, before it does anything.
+    /// Returns what is wrong with tasks that this run may skip, or whose failure it may survive. Such a task fails if it runs, before it does anything.
     #[must_use]
     pub fn doubts(&self) -> &[Problem] {
         &self.doubts
+    }
+
+    /// Returns what looks wrong but may never matter, such as an undefined name in a variable that nothing uses.
+    #[must_use]
+    pub fn cautions(&self) -> &[Problem] {
+        &self.cautions
     }
 
     /// Returns the guards, with those of hosts that tasks have added.

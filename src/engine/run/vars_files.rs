@@ -64,6 +64,11 @@ impl VarsFiles {
         self.known.values().chain(self.candidates.values()).flat_map(|vars| vars.keys().cloned())
     }
 
+    /// Whether a file that depends on facts may define this variable.
+    pub(crate) fn may_give(&self, name: &str) -> bool {
+        self.candidates.values().any(|vars| vars.contains_key(name))
+    }
+
     /// Returns the variables of the files that depend on facts, as far as `render` can give their names by now.
     pub(crate) fn late(&self, render: impl Fn(&Node) -> Option<Value>) -> Vec<&Vars> {
         let mut files = Vec::new();

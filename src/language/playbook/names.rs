@@ -3,6 +3,7 @@
 //! [`undefined`] is the whole check; it is built from [`uses`] and [`defines`].
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::Arc;
 
 use crate::inventory::{Entry, Node, NodeValue, Place, Source};
@@ -39,7 +40,52 @@ pub struct Use {
     /// Whether the run may do without it: it is in a role or an included file, and a condition or a loop may skip its task. If it is wrong, the task fails
     /// when it runs.
     pub is_optional: bool,
+    /// When it is rendered.
+    pub stage: Stage,
+    /// The tasks for which it is rendered, as indices of [`tasks`]. A block has several.
+    pub tasks: Range<usize>,
 }
+
+/// When a template or expression is rendered.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub enum Stage {
+    /// When its play starts.
+    Play,
+    /// As a `when:`, if the conditions before it hold.
+    Condition,
+    /// As the items of a loop.
+    Items,
+    /// Whenever its task runs.
+    #[default]
+    Task,
+    /// As this keyword, for the tasks that do not get it from further inside.
+    Keyword(fn(&Directives) -> Option<&Node>),
+    /// After the module has answered.
+    Result,
+    /// Perhaps never, or without harm: the value of a variable, a condition on the result after the first, or what `debug: var` shows.
+    Perhaps,
+}
+
+/// The keywords of which the innermost counts.
+const KEYWORDS: [fn(&Directives) -> Option<&Node>; 16] = [
+    |own| own.r#become.as_ref(),
+    |own| own.become_user.as_ref(),
+    |own| own.become_method.as_ref(),
+    |own| own.connection.as_ref(),
+    |own| own.remote_user.as_ref(),
+    |own| own.port.as_ref(),
+    |own| own.ignore_errors.as_ref(),
+    |own| own.ignore_unreachable.as_ref(),
+    |own| own.no_log.as_ref(),
+    |own| own.check_mode.as_ref(),
+    |own| own.diff.as_ref(),
+    |own| own.run_once.as_ref(),
+    |own| own.delegate_to.as_ref(),
+    |own| own.throttle.as_ref(),
+    |own| own.timeout.as_ref(),
+    |own| own.any_errors_fatal.as_ref(),
+];
 
 /// Returns all templates and expressions of a playbook, in order.
 ///
@@ -91,13 +137,18 @@ fn finder(playbook: &Playbook) -> Finder<'_> {
 #[must_use]
 pub fn defines(playbook: &Playbook) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
-    each_task(playbook, &mut |task| {
-        names.extend(task.register.clone());
-        names.extend(task.include.iter().flat_map(|include| include.sets.clone()));
-        if task.module == "set_fact" {
-            names.extend(task.args.as_mapping().unwrap_or_default().iter().map(|entry| entry.key.clone()));
-        }
-    });
+    each_task(playbook, &mut |task| names.extend(defined_by(task)));
+    names
+}
+
+/// Returns those names of [`defines`] that come from one task.
+#[must_use]
+pub fn defined_by(task: &Task) -> Vec<String> {
+    let mut names = Vec::from_iter(task.register.clone());
+    names.extend(task.include.iter().flat_map(|include| include.sets.clone()));
+    if task.module == "set_fact" {
+        names.extend(keys(task.args.as_mapping().unwrap_or_default()));
+    }
     names
 }
 
@@ -137,6 +188,7 @@ struct Around {
     role: Option<Arc<Role>>,
     /// Whether a condition or a loop may skip what is here.
     may_be_skipped: bool,
+    stage: Stage,
 }
 
 struct Finder<'p> {
@@ -170,10 +222,15 @@ impl<'p> Finder<'p> {
     fn play(&mut self, play: &'p Play) {
         self.notified.clear();
         let mut around = self.within(&Around::default(), &play.directives);
+        let first = self.uses.len();
         self.node(&play.hosts, &around);
         [&play.serial, &play.gather_facts].into_iter().flatten().for_each(|node| self.node(node, &around));
+        self.staged(first, Stage::Play);
+        let first = self.uses.len();
         play.gathering.arguments.iter().for_each(|entry| self.node(&entry.value, &around));
         play.vars_files.iter().for_each(|node| self.node(node, &around));
+        self.staged(first, Stage::Perhaps);
+        let first = self.uses.len();
         let rolling = play.rolling.iter();
         let said = rolling.flat_map(|rolling| rolling.rounds.iter().chain(&rolling.until));
         said.for_each(|node| self.node(node, &around));
@@ -182,10 +239,12 @@ impl<'p> Finder<'p> {
         around.locals.extend(self.turn.iter().cloned());
         let single = [&play.any_errors_fatal, &play.max_fail_percentage, &play.force_handlers];
         single.into_iter().flatten().for_each(|node| self.node(node, &around));
-        self.inherited(&play.directives, &around);
+        self.staged(first, Stage::Play);
+        let inherited = self.inherited(&play.directives, &around);
         for items in [&play.pre_tasks, &play.tasks, &play.post_tasks] {
             self.items(items, &around);
         }
+        self.ends_here(inherited);
         let handlers = play.all_handlers();
         handlers.iter().for_each(|handler| self.notifies(&handler.task.directives));
         for handler in handlers {
@@ -200,6 +259,17 @@ impl<'p> Finder<'p> {
                 }
             }
         }
+    }
+
+    /// Sets the stage of the uses from `first` on.
+    fn staged(&mut self, first: usize, stage: Stage) {
+        self.uses.iter_mut().skip(first).for_each(|one| one.stage = stage);
+    }
+
+    /// Gives these uses all tasks that were found since.
+    fn ends_here(&mut self, uses: Range<usize>) {
+        let end = self.tasks.len();
+        self.uses.get_mut(uses).unwrap_or_default().iter_mut().for_each(|one| one.tasks.end = end);
     }
 
     fn notifies(&mut self, directives: &Directives) {
@@ -240,11 +310,12 @@ impl<'p> Finder<'p> {
 
     fn block(&mut self, block: &'p Block, around: &Around) {
         let mut around = self.within(around, &block.directives);
-        self.inherited(&block.directives, &around);
+        let inherited = self.inherited(&block.directives, &around);
         self.items(&block.block, &around);
         around.locals.extend(FAILED.map(str::to_owned));
         self.items(&block.rescue, &around);
         self.items(&block.always, &around);
+        self.ends_here(inherited);
     }
 
     fn task(&mut self, task: &'p Task, around: &Around) {
@@ -252,7 +323,10 @@ impl<'p> Finder<'p> {
         // Without items, no condition is evaluated.
         let items = task.r#loop.as_ref().and_then(Node::as_str);
         around.guarded.extend(items.into_iter().flat_map(|text| self.templates.guarded(text, false)));
+        let (first, index) = (self.uses.len(), self.tasks.len());
         task.r#loop.iter().for_each(|node| self.node(node, &around));
+        // Some lookups pass over what is undefined.
+        self.staged(first, if task.lookup.is_some() { Stage::Perhaps } else { Stage::Items });
         around.may_be_skipped |= task.is_conditional();
         for node in
             [&task.retries, &task.delay, &task.r#async, &task.poll, &task.loop_control.pause].into_iter().flatten()
@@ -262,12 +336,18 @@ impl<'p> Finder<'p> {
         around.locals.extend(loop_names(task));
         self.directives(&task.directives, &around);
         self.arguments(task, &around);
-        self.tasks.push((task, self.made(&task.module_place, "", false, &around)));
         task.loop_control.label.iter().for_each(|node| self.node(node, &around));
-        self.expressions(&task.until, &around);
-        self.expressions(task.changed_when.as_deref().unwrap_or_default(), &around);
-        self.expressions(task.failed_when.as_deref().unwrap_or_default(), &around);
+        let judging = [&task.changed_when, &task.failed_when].map(|list| list.as_deref().unwrap_or_default());
+        for conditions in std::iter::once(task.until.as_slice()).chain(judging) {
+            let first = self.uses.len();
+            self.expressions(conditions, &around);
+            self.staged(first, Stage::Result);
+            self.staged(first + 1, Stage::Perhaps);
+        }
         self.lazily(&task.directives, &around);
+        let of_files = Use { tasks: index..index + 1, ..self.made(&task.module_place, "", false, &around) };
+        self.tasks.push((task, of_files));
+        self.ends_here(first..self.uses.len());
     }
 
     /// Adds the arguments of a task; `assert` and `debug` take expressions without braces.
@@ -275,7 +355,7 @@ impl<'p> Finder<'p> {
         for entry in task.args.as_mapping().unwrap_or_default() {
             match (task.module.as_str(), entry.key.as_str()) {
                 ("assert", "that") => self.conditions(&entry.value, around),
-                ("debug", "var") => self.conditions(&entry.value, around),
+                ("debug", "var") => self.conditions(&entry.value, &Around { stage: Stage::Perhaps, ..around.clone() }),
                 _ => self.node(&entry.value, around),
             }
         }
@@ -294,36 +374,27 @@ impl<'p> Finder<'p> {
         }
     }
 
-    /// Adds the directives that tasks inherit from a play or a block; they are rendered in each of its tasks.
-    fn inherited(&mut self, directives: &Directives, around: &Around) {
+    /// Adds the directives that tasks inherit from a play or a block; they are rendered in each of its tasks. Returns the indices of their uses.
+    fn inherited(&mut self, directives: &Directives, around: &Around) -> Range<usize> {
+        let first = self.uses.len();
         let inner = self.late(around);
         self.directives(directives, &inner);
         self.lazily(directives, &inner);
+        first..self.uses.len()
     }
 
     fn directives(&mut self, own: &Directives, around: &Around) {
         self.notifies(own);
+        let first = self.uses.len();
         self.expressions(&own.when, around);
+        self.staged(first, Stage::Condition);
         own.environment.iter().chain(&own.notify).for_each(|node| self.node(node, around));
-        let single = [
-            &own.r#become,
-            &own.become_user,
-            &own.become_method,
-            &own.connection,
-            &own.remote_user,
-            &own.port,
-            &own.ignore_errors,
-            &own.ignore_unreachable,
-            &own.no_log,
-            &own.check_mode,
-            &own.diff,
-            &own.run_once,
-            &own.delegate_to,
-            &own.throttle,
-            &own.timeout,
-            &own.any_errors_fatal,
-        ];
-        single.into_iter().flatten().for_each(|node| self.node(node, around));
+        for pick in KEYWORDS {
+            let Some(node) = pick(own) else { continue };
+            let first = self.uses.len();
+            self.node(node, around);
+            self.staged(first, Stage::Keyword(pick));
+        }
     }
 
     /// Adds the values of `vars:`.
@@ -331,7 +402,7 @@ impl<'p> Finder<'p> {
         if own.vars.is_empty() {
             return;
         }
-        let around = self.late(around);
+        let around = Around { stage: Stage::Perhaps, ..self.late(around) };
         own.vars.iter().for_each(|entry| self.node(&entry.value, &around));
     }
 
@@ -382,7 +453,8 @@ impl<'p> Finder<'p> {
         let role = around.role.clone();
         let is_apart = self.source.as_ref().is_some_and(|source| !Arc::ptr_eq(source, &place.source));
         let is_optional = around.may_be_skipped && is_apart;
-        Use { play: self.index, place: place.clone(), text: text.to_owned(), bare, locals, guarded, role, is_optional }
+        let (place, text, tasks) = (place.clone(), text.to_owned(), self.tasks.len()..self.tasks.len());
+        Use { play: self.index, place, text, bare, locals, guarded, role, is_optional, stage: around.stage, tasks }
     }
 }
 

@@ -165,13 +165,7 @@ impl Play {
     #[must_use]
     pub fn is_open(&self) -> bool {
         let mut open = false;
-        self.each_task(&mut |task| {
-            let sets = task.module == "set_fact"
-                && task.args.as_mapping().unwrap_or_default().iter().any(|entry| entry.key.contains("{{"));
-            // New hosts and groups have variables of their own.
-            let grows = matches!(task.module.as_str(), "add_host" | "group_by");
-            open |= sets || grows || task.may_set_facts() || task.include.as_ref().is_some_and(|include| include.open);
-        });
+        self.each_task(&mut |task| open |= task.is_open());
         open
     }
 
@@ -468,6 +462,16 @@ impl Task {
     #[must_use]
     pub fn is_conditional(&self) -> bool {
         !self.directives.when.is_empty() || self.r#loop.is_some()
+    }
+
+    /// Whether the task may include files, or set variables, whose names are not known before the run.
+    #[must_use]
+    pub fn is_open(&self) -> bool {
+        let sets = self.module == "set_fact"
+            && self.args.as_mapping().unwrap_or_default().iter().any(|entry| entry.key.contains("{{"));
+        // New hosts and groups have variables of their own.
+        let grows = matches!(self.module.as_str(), "add_host" | "group_by");
+        sets || grows || self.may_set_facts() || self.include.as_ref().is_some_and(|include| include.open)
     }
 
     /// Whether the task's module may set facts that quorate does not know: one that people wrote themselves for Ansible, or one that is called so.

@@ -48,6 +48,8 @@ pub struct State {
     pub playbook: String,
     /// Whether it is a check run.
     pub check: bool,
+    /// Whether a check run has run a task for real, because of its `check_mode: false`.
+    pub has_exempt_tasks: bool,
     /// All hosts that plays may touch.
     pub hosts: Vec<String>,
     /// The recap: the counters of each host that had a result.
@@ -144,6 +146,7 @@ impl State {
                 self.number = *number;
             }
             Kind::ActBegins { host, act } => {
+                self.has_exempt_tasks |= self.check;
                 self.open_acts.insert(host.clone(), act.clone());
             }
             Kind::TaskEnded { host, task, status, changed, fault, cause, result, place, .. } => {

@@ -121,6 +121,12 @@ fn changed(state: &State, events: &[Event]) -> String {
         let hosts = counted(hosts.len(), "host");
         return match tasks.len() {
             0 => "nothing".to_owned(),
+            tasks if state.has_exempt_tasks => {
+                format!(
+                    "only what has `check_mode: false`; {} changed something or would, on {hosts}",
+                    counted(tasks, "task")
+                )
+            }
             tasks if state.check => {
                 format!("nothing yet; {} would change something, on {hosts}", counted(tasks, "task"))
             }

@@ -8,7 +8,7 @@ use crate::engine::live::gate::{FRESH, Gate};
 use crate::engine::live::members::GUARD;
 use crate::events::Fault;
 use crate::modules::{Failure, Fleet as _, OnHost};
-use crate::remote::{self, Change, GateRule, Probe};
+use crate::remote::{self, Change, GateRule, Permit, Probe};
 use crate::transport::BoxFuture;
 
 use super::Asker;
@@ -19,9 +19,16 @@ const BACK: Duration = Duration::from_secs(600);
 impl Asker<'_> {
     /// Puts a gate before the stops of each of these members that runs, unless there is one.
     pub(crate) async fn put_gates(&self, on: &OnHost, root: &Probe) -> Result<(), Failure> {
+        match &self.fleet.engine.permit {
+            Some(permit) => self.put_gates_with(on, root, permit).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Puts gates like [`Asker::put_gates`], also in a check run.
+    pub(crate) async fn put_gates_with(&self, on: &OnHost, root: &Probe, permit: &Permit) -> Result<(), Failure> {
         let engine = self.fleet.engine;
         let host = &on.host;
-        let Some(permit) = &engine.permit else { return Ok(()) };
         let known = engine.members.gates_on(host);
         for unit in &on.units {
             let known = known.iter().find(|(name, _)| name == unit).map(|(_, gate)| gate);

@@ -74,6 +74,11 @@ impl Asker<'_> {
     /// Waits for the turn of these members, and passes the permission on to their gates. Returns whether the turn was still `needed`.
     pub(crate) async fn admit(&self, on: &OnHost, order: GateOrder, needed: Needed<'_>) -> Result<bool, Failure> {
         let engine = self.engine();
+        if engine.permit.is_none() {
+            let what = format!("a check run stops no member, so the stop of {} gets no turn", on.units.join(", "));
+            let next = "remove `check_mode: false` from the task that stops it";
+            return Err(engine.members.halt_for(&on.host, Failure::on(Fault::Failed, &on.host, what).with_next(next)));
+        }
         while self.turn(on, needed).await? {
             // If the order is lost, it is not known whether the member stops.
             let answers =

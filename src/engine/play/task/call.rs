@@ -13,8 +13,8 @@ use crate::engine::live::escalation::becomes;
 use crate::engine::run::interrupt::StopRequest;
 use crate::engine::run::reach::{Resolved, resolve};
 use crate::engine::run::scope::HostScope;
-use crate::events::{Fault, Kind};
-use crate::modules::arguments::{boolean, complete};
+use crate::events::Fault;
+use crate::modules::arguments::complete;
 use crate::modules::row::{CheckMode, NeedsTurn, Retry, RunsOn};
 use crate::modules::{Call, Failure, Outcome, host_paths};
 use crate::playbook::template::text_of;
@@ -22,6 +22,8 @@ use crate::remote::{Change, Probe, RemoteHost, RemotePath};
 use crate::transport::{LateOutput, Session};
 
 use super::PreparedTask;
+use super::checking::Mode;
+use super::permission::exempt::MAY_STOP;
 use super::permission::{CallFleet, Limit};
 
 /// The attempts to call a module on one host.
@@ -33,6 +35,8 @@ struct Attempts {
     may_repeat: bool,
     /// When the connection was first lost.
     lost_at: Option<Instant>,
+    /// Whether `check_mode: false` no longer counts, since the call may stop a member.
+    only_checks: bool,
     /// Whether a reboot was looked for, which is done once.
     has_looked_for_boot: bool,
     /// Set as soon as any attempt does something to the host.
@@ -76,6 +80,14 @@ impl PreparedTask<'_> {
             let may_have_changed = self.row.check != CheckMode::Runs && attempts.has_acted.load(Ordering::Relaxed);
             match Box::pin(self.call_once(scope, host, args.clone(), &attempts)).await {
                 Ok(outcome) => return Ok(Outcome { changed: outcome.changed || may_have_changed, ..outcome }),
+                Err(failure) if failure.result.contains_key(MAY_STOP) => {
+                    let (place, name) = (&self.task.place, &self.name);
+                    self.engine.warn_once(format!(
+                        "{place}: `{name}` may stop a member, so it is only checked, in spite of `check_mode: false`"
+                    ));
+                    attempts.only_checks = true;
+                    continue;
+                }
                 Err(failure) => {
                     let recovered = self.recover(host, failure, &mut attempts).await;
                     recovered.inspect_err(|failure| self.note_cut_off(scope.host, failure, &attempts))?;
@@ -104,22 +116,21 @@ impl PreparedTask<'_> {
         attempts: &Attempts,
     ) -> Result<Outcome, Failure> {
         turns::hold(self.row, &args, self.play.turn, scope.host, host)?;
-        let check_mode = self.check_mode(scope)?;
-        let only_checks = check_mode == Some(true);
+        let mode = if attempts.only_checks { Mode::OfRun } else { self.mode(scope)? };
         self.make_ready(scope, host).await;
-        let access = self.reach(scope, host, attempts).await?;
-        if let Some(skipped) = self.skip_in_check_run(scope, check_mode)? {
+        let access = self.reach(scope, host, attempts, mode).await?;
+        if let Some(skipped) = self.skip_in_check_run(scope, mode)? {
             return Ok(skipped);
         }
         let given_paths = host_paths::settle(self.row, &mut args, &access.probe).await?;
         let options = &self.engine.run.options;
-        let fleet = CallFleet::new(self, scope, &access.members_on);
+        let fleet = CallFleet::new(self, scope, &access.members_on).with_permit(self.permit(mode));
         let call = Call {
             host: scope.host,
             module: &self.task.module,
             args,
             probe: access.probe,
-            change: access.change.filter(|_| !only_checks),
+            change: access.change,
             fleet: &fleet,
             scope,
             templates: &self.engine.run.templates,
@@ -132,23 +143,13 @@ impl PreparedTask<'_> {
             verbosity: options.verbosity,
             written: &self.written,
             stopping: &|| self.engine.interrupt.request() != StopRequest::None,
-            say: &|kind| self.say(kind, only_checks),
+            say: &|kind| self.say(kind, mode),
         };
         if let Some(outcome) = Box::pin(self.restarted_before(scope, &call, &fleet)).await? {
             return Ok(outcome);
         }
-        let work = Box::pin(self.run_module(call, &fleet, only_checks));
-        given_paths.restore(self.run_within_limit(scope, &fleet, work).await)
-    }
-
-    /// Returns the task's `check_mode:`, and warns where it has no effect.
-    fn check_mode(&self, scope: &HostScope<'_>) -> Result<Option<bool>, Failure> {
-        let check_mode = self.keyword(scope, |d| d.check_mode.as_ref())?.as_ref().and_then(boolean);
-        if check_mode == Some(false) && self.engine.run.options.check && self.row.place == RunsOn::Host {
-            let place = &self.task.place;
-            self.engine.warn_once(format!("{place}: `check_mode: false` has no effect: a check run changes nothing"));
-        }
-        Ok(check_mode)
+        let work = Box::pin(self.run_module(call, &fleet, mode == Mode::Checks));
+        given_paths.restore(self.recorded(scope.host, mode, self.run_within_limit(scope, &fleet, work)).await)
     }
 
     /// Leaves the gates that would hinder the module, and waits for a shutdown of the host that has started.
@@ -161,7 +162,13 @@ impl PreparedTask<'_> {
     }
 
     /// Connects to the host, as the user and with the environment that the task asks for.
-    async fn reach(&self, scope: &HostScope<'_>, host: &str, attempts: &Attempts) -> Result<Access, Failure> {
+    async fn reach(
+        &self,
+        scope: &HostScope<'_>,
+        host: &str,
+        attempts: &Attempts,
+        mode: Mode,
+    ) -> Result<Access, Failure> {
         let engine = self.engine;
         if self.row.place == RunsOn::Control {
             let name = self.fleet.name_of(host).unwrap_or_else(|| host.to_owned());
@@ -185,9 +192,8 @@ impl PreparedTask<'_> {
             .keeping_late_output(attempts.late.clone())
             .staying(play.pre_tasks.len() + play.tasks.len() + play.post_tasks.len() > 1)
             .starting_in(if is_local { local_folder(scope) } else { None });
-        let change = engine
-            .permit
-            .as_ref()
+        let change = self
+            .permit(mode)
             .map(|permit| Change::new(remote.clone().fenced(fence).noting(&attempts.has_acted), permit));
         Ok(Access { probe: Probe::new(remote), change, members_on: self.members_on(host, &resolved) })
     }
@@ -204,30 +210,6 @@ impl PreparedTask<'_> {
             return "localhost".to_owned();
         }
         self.fleet.name_of(host).unwrap_or_else(|| host.to_owned())
-    }
-
-    /// Returns the outcome of a module that cannot predict its work, if the task only checks.
-    fn skip_in_check_run(&self, scope: &HostScope<'_>, check_mode: Option<bool>) -> Result<Option<Outcome>, Failure> {
-        let CheckMode::Skipped(reason) = self.row.check else { return Ok(None) };
-        let is_check_run = self.engine.run.options.check;
-        let only_checks = check_mode == Some(true);
-        let is_skipped = match self.row.place {
-            RunsOn::Host => is_check_run || only_checks,
-            RunsOn::Control => check_mode.unwrap_or(is_check_run),
-        };
-        if !is_skipped {
-            return Ok(None);
-        }
-        self.say(Kind::WouldRun { host: scope.host.to_owned() }, only_checks)?;
-        Ok(Some(Outcome { skipped: Some(reason.to_owned()), ..Outcome::default() }))
-    }
-
-    /// Emits an event for the module. A plan leaves out a task that `only_checks`, since a real run would skip it too.
-    fn say(&self, kind: Kind, only_checks: bool) -> Result<(), Failure> {
-        match kind {
-            Kind::WouldRun { .. } if only_checks || !self.engine.run.options.check => Ok(()),
-            kind => self.engine.say(kind),
-        }
     }
 
     /// Runs the module. If it would change a file whose change stops a member, it waits for permission first.

@@ -3,6 +3,7 @@
 pub(crate) mod attempt;
 pub(crate) mod background;
 pub(crate) mod call;
+pub(crate) mod checking;
 pub(crate) mod including;
 pub(crate) mod loops;
 pub(crate) mod permission;

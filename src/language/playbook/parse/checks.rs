@@ -11,7 +11,6 @@ impl Reader<'_> {
     pub(super) fn check_plays(&mut self, plays: &[Play]) {
         for play in plays {
             self.check_one_at_a_time(play);
-            self.check_notified(play);
         }
     }
 

@@ -1,11 +1,10 @@
-//! Handlers, and the check that every notified handler exists.
+//! Handlers.
 
-use crate::inventory::{Entry, Node, NodeValue, Problem, nearest};
+use crate::inventory::{Entry, Node, NodeValue};
 
 use super::Reader;
 use super::keywords::Home;
-use super::shapes::is_template;
-use crate::playbook::{Handler, Item, Play};
+use crate::playbook::Handler;
 
 impl Reader<'_> {
     /// Reads the handlers of a play.
@@ -70,55 +69,5 @@ impl Reader<'_> {
             self.problem_with(&node.place, "nothing can notify this handler", "give it a `name:` or a `listen:`");
         }
         Some(Handler { listen, task: *task, around: Vec::new(), list: 0 })
-    }
-
-    /// Reports handlers that are notified but do not exist in the play.
-    ///
-    /// Ansible only reports this when the task has changed something, and then ends the run.
-    pub(super) fn check_notified(&mut self, play: &Play) {
-        // A file that is included later may bring any handler.
-        if play.is_open() {
-            return;
-        }
-        let mut known: Vec<String> = Vec::new();
-        for handler in play.all_handlers() {
-            known.extend(handler.listen.iter().cloned());
-            let role = handler.around.iter().rev().find_map(|directives| directives.role.as_ref());
-            match handler.task.name.as_ref().and_then(Node::as_str) {
-                // A name that is rendered at run time may match anything.
-                Some(name) if is_template(name) => return,
-                Some(name) => known
-                    .extend(role.map(|role| format!("{} : {name}", role.name)).into_iter().chain([name.to_owned()])),
-                None => {}
-            }
-        }
-        let mut notified = Vec::new();
-        for items in [&play.pre_tasks, &play.tasks, &play.post_tasks] {
-            collect(items, &mut notified);
-        }
-        notified.extend(play.handlers.iter().flat_map(|handler| &handler.task.directives.notify));
-        for node in notified {
-            let is_known = |name: &&str| known.iter().any(|known| known == name);
-            let Some(name) = node.as_str().filter(|name| !is_template(name) && !is_known(name)) else { continue };
-            let problem = Problem::new(&node.place, format!("the play has no handler `{name}`"));
-            self.problems.push(match nearest(name, known.iter().map(String::as_str)) {
-                Some(near) => problem.help(format!("did you mean `{near}`?")),
-                None => problem,
-            });
-        }
-    }
-}
-
-fn collect<'t>(items: &'t [Item], into: &mut Vec<&'t Node>) {
-    for item in items {
-        match item {
-            Item::Task(task) => into.extend(&task.directives.notify),
-            Item::Block(block) => {
-                into.extend(&block.directives.notify);
-                for items in [&block.block, &block.rescue, &block.always] {
-                    collect(items, into);
-                }
-            }
-        }
     }
 }

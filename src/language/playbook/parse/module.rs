@@ -87,11 +87,12 @@ impl Reader<'_> {
         Call { module: name.to_owned(), place: entry.key_place.clone(), args, missing: None }
     }
 
-    /// Reads a call of a module that is nowhere to be found. In a role or an included file it only counts if the task runs, so the task is kept there.
-    /// Elsewhere it is reported.
+    /// Reads a call of a module that is nowhere to be found. In a role or an included file it only counts if the task runs, so the task is kept there;
+    /// and so it is if no ansible-core can be asked, which may have the module. Otherwise it is reported.
     fn missing(&mut self, name: &str, value: &Node, place: &Place) -> Option<Call> {
         let problem = self.no_module(name, place);
-        if !self.is_apart() {
+        let cannot_ask = self.search.ansible.is_there() && self.foreign(name).is_err();
+        if !self.is_apart() && !cannot_ask {
             self.problems.push(problem);
             return None;
         }

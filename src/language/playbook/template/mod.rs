@@ -19,6 +19,7 @@ mod lookups;
 mod methods;
 mod missing;
 mod native;
+mod needs;
 mod output;
 mod paper;
 mod parts;

@@ -168,7 +168,7 @@ impl State {
             return Standing::Failed;
         }
         let changed = self.recap.get(host).is_some_and(|line| line.changed > 0);
-        if self.check {
+        if self.check && !self.has_exempt_tasks {
             return Standing::Untouched;
         }
         if self.ended == Some(0) {

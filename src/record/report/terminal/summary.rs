@@ -205,7 +205,11 @@ fn last_lines(state: &State, look: &Look) -> String {
         false => next(state).map(str::to_owned),
     };
     out.extend(next.map(|next| format!("next: {next}\n")));
-    let check = if state.check { "; this was a check run, nothing was changed" } else { "" };
+    let check = match state.check {
+        true if state.has_exempt_tasks => "; this was a check run, but tasks with `check_mode: false` ran for real",
+        true => "; this was a check run, nothing was changed",
+        false => "",
+    };
     let meaning = match state.worst() {
         Some(fault) if fault.exit_code() == code => format!(": {}", fault.meaning()),
         _ => String::new(),

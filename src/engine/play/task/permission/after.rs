@@ -172,7 +172,7 @@ impl CallFleet<'_> {
     async fn cancel_shutdown(&self, root: &Probe) -> Result<Option<(Pending, Duration)>, Failure> {
         let engine = self.prepared.engine;
         let soon = engine.members.ledger(self.on, |ledger| ledger.shutdown_soon().filter(|_| !is_this_machine(ledger)));
-        if let (Some(_), Some(permit)) = (&soon, &engine.permit) {
+        if let (Some(_), Some(permit)) = (&soon, engine.permit.as_ref().or(self.exempt)) {
             Change::new(root.host().clone(), permit).cancel_shutdown().await?;
         }
         Ok(soon)

@@ -86,6 +86,9 @@ impl CallFleet<'_> {
         let _pause = self.clock.pause();
         effects.add(script.text);
         effects.shuts_down |= *stops == Stops::Host && !effects.schedules;
+        if let (Some(permit), Some(asker)) = (self.exempt, self.asker()) {
+            return Box::pin(self.ask_in_check_run(&asker, stops, effects, script, permit)).await;
+        }
         if effects.shuts_down {
             engine.locks.expect_boot(self.on);
         }
@@ -186,7 +189,12 @@ impl CallFleet<'_> {
     }
 
     /// Returns the members on the host, with those that the run has installed. Adds the units that are plainly stopped to `effects`.
-    async fn members(&self, asker: &Asker<'_>, stops: &Stops<'_>, effects: &mut Effects) -> Result<Found, Failure> {
+    pub(super) async fn members(
+        &self,
+        asker: &Asker<'_>,
+        stops: &Stops<'_>,
+        effects: &mut Effects,
+    ) -> Result<Found, Failure> {
         let (named, program) = match stops {
             Stops::Unit(unit, program) => (vec![(*unit).to_owned()], *program),
             Stops::Units(units) => (units.to_vec(), None),
@@ -265,7 +273,7 @@ impl CallFleet<'_> {
     }
 
     /// Returns those of `all` members that need the guard's permission before the call starts.
-    fn needs_turn(
+    pub(super) fn needs_turn(
         &self,
         asker: &Asker<'_>,
         stops: &Stops<'_>,

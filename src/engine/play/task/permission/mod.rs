@@ -3,6 +3,7 @@
 pub(crate) mod after;
 pub(crate) mod before;
 pub(crate) mod clock;
+pub(crate) mod exempt;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -23,7 +24,7 @@ use crate::engine::live::members::{Listed, State};
 use crate::engine::run::scope::HostScope;
 use crate::modules::stops::Effects;
 use crate::modules::{AllGuards, Failure, Fleet, Kept, OnHost, Outcome, Script, Stops};
-use crate::remote::{Apart, Gate, Probe};
+use crate::remote::{Apart, Gate, Permit, Probe};
 use crate::transport::BoxFuture;
 
 use self::clock::Clock;
@@ -35,6 +36,8 @@ pub(crate) struct CallFleet<'c> {
     scope: &'c HostScope<'c>,
     /// The host that the module works on.
     on: &'c str,
+    /// The right to change the host, if this is a check run and the call has it all the same.
+    exempt: Option<&'c Permit>,
     permissions: Mutex<Permissions<'c>>,
     /// Notified when there are gates to attend to, and when the call has ended.
     changed: Notify,
@@ -91,6 +94,7 @@ impl<'c> CallFleet<'c> {
             prepared,
             scope,
             on,
+            exempt: None,
             permissions,
             changed,
             over,
@@ -98,6 +102,11 @@ impl<'c> CallFleet<'c> {
             clock: Clock::default(),
             unasked,
         }
+    }
+
+    /// Sets the right with which the call changes its host.
+    pub(crate) fn with_permit(self, permit: Option<&'c Permit>) -> Self {
+        Self { exempt: permit.filter(|_| self.prepared.engine.permit.is_none()), ..self }
     }
 
     /// Whether there are members of a cluster on the host.
@@ -170,7 +179,8 @@ impl<'c> CallFleet<'c> {
         let abandoned =
             self.permissions.lock().watched.as_ref().filter(|_| answer.is_none()).map(|watched| watched.root.clone());
         let answer = answer.unwrap_or_else(|| Err(late(limit.time.unwrap_or_default())));
-        let Some(asker) = self.asker().filter(|_| self.prepared.engine.permit.is_some()) else { return answer };
+        let may_change = self.prepared.engine.permit.is_some() || self.exempt.is_some();
+        let Some(asker) = self.asker().filter(|_| may_change) else { return answer };
         if answer.as_ref().is_ok_and(|outcome| outcome.changed) {
             // The task has succeeded, and has not asked to stop anything.
             let _ = Box::pin(self.watch_change(&asker, started.elapsed())).await;
