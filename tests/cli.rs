@@ -21,6 +21,8 @@ mod readers;
 mod reports;
 #[path = "cli/resume.rs"]
 mod resume;
+#[path = "cli/rule.rs"]
+mod rule;
 #[path = "cli/settings.rs"]
 mod settings;
 #[path = "cli/signals.rs"]

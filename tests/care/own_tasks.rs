@@ -188,6 +188,28 @@ fn with_a_member_down_no_other_is_stopped_and_harmless_commands_run() {
 
 #[test]
 #[ignore = "scripts/test --all"]
+fn a_check_run_runs_tasks_with_check_mode_false_and_stops_no_member() {
+    let (lab, _turn) = new();
+    all_said(lab, RENEW);
+    let before = starts(lab);
+    let tasks = "  - block:\n    - copy: {content: x, dest: /etc/for-real}\n    - {command: etcd --version, register: r}\n    \
+        - assert: {that: r.rc == 0}\n    - service: {name: etcd, state: restarted}\n    - command: renew\n    - reboot:\n    check_mode: false\n";
+    let ran = own(lab, &book(tasks), &["--check"]);
+    ran.ended(0).says(&["so it runs for real", "may stop a member, so it is only checked"]);
+    assert_eq!((starts(lab), all_said(lab, "cat /etc/for-real")), (before.clone(), vec!["x".to_owned(); 3]), "{ran}");
+    assert_eq!(all_said(lab, LEFT), [""; 3], "{ran}");
+    // No text shows this stop.
+    let hidden = "  - {shell: 'echo dcte tratser ltcmetsys | rev | sh', check_mode: false}\n";
+    let ran = own(lab, &book(hidden), &["--check", "--limit", "etcd1"]);
+    ran.ended(2).says(&["a check run stops no member", "the member keeps serving"]);
+    own(lab, &book("  - etcd_health:\n"), &["--check"]).ended(0);
+    assert_eq!(starts(lab), before, "{ran}");
+    // The stop on hold gets its turn.
+    run(lab, "restart", &["--limit", "etcd1"]).ended(0);
+}
+
+#[test]
+#[ignore = "scripts/test --all"]
 fn of_two_concurrent_runs_one_is_refused() {
     let (lab, _turn) = new();
     let (one, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());

@@ -55,7 +55,7 @@ fn a_broken_task_that_always_runs_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     for (task, part) in BROKEN {
         let of_playbook =
-            format!("- hosts: h1\n  tasks:\n  {}", with_keyword(task, "when: inventory_hostname == 'h2'"));
+            format!("- hosts: h1\n  tasks:\n  {}", with_keyword(task, "when: inventory_hostname == 'h1'"));
         for play in [of_playbook, with_file(&folder, "import_tasks", &format!("- {task}\n"))] {
             let problems = prepare(&play, |_| {}).expect_err(task);
             assert!(problems.len() == 1 && problems[0].message.contains(part), "{task}: {problems:?}");

@@ -104,15 +104,18 @@ async fn a_failed_host_stops_the_rolling_play() {
 }
 
 #[tokio::test]
-async fn a_check_run_runs_no_command_even_if_a_task_says_check_mode_false() {
+async fn a_check_run_runs_only_commands_with_check_mode_false_and_a_plan_none() {
     let playbook = "
 - hosts: g
   tasks:
   - {name: one, command: echo an-act}
-  - {name: two, command: echo an-act, check_mode: false}
+  - {name: two, command: echo for-real, check_mode: false}
 ";
     let done = perform(playbook, Lab::default(), |options| options.check = true, None).await;
-    assert_eq!((done.code, done.ran("an-act")), (0, 0));
+    assert_eq!((done.code, done.ran("an-act"), done.ran("for-real")), (0, 0, 3));
+    let as_a_plan = |options: &mut Options| (options.check, options.command) = (true, "plan".to_owned());
+    let done = perform(playbook, Lab::default(), as_a_plan, None).await;
+    assert_eq!((done.code, done.ran("an-act"), done.ran("for-real")), (0, 0, 0));
     assert_eq!(done.ends("two").len(), 3);
 }
 

@@ -89,6 +89,38 @@ async fn a_check_run_ends_as_a_run_would_if_a_member_outside_the_play_is_down() 
 }
 
 #[tokio::test]
+async fn check_mode_false_stops_no_member_in_a_check_run() {
+    // The simulated program reboots its host, which no gate can undo.
+    let tasks = TASKS.iter().filter(|task| !task.contains("reboot-by-a-program"));
+    let tried =
+        tasks.flat_map(|task| [false, true].map(|described| (task, described))).map(async |(task, described)| {
+            let cluster = Cluster::new();
+            cluster.world().described = described;
+            let tried = Tried {
+                described,
+                tasks: vec![],
+                leaves: false,
+                contained: false,
+                meddles: false,
+                silent: false,
+                forks: 5,
+                serial: 0,
+            };
+            let playbook =
+                tried.playbook().replace("  tasks:\n", &format!("  check_mode: false\n  tasks:\n  {task}\n"));
+            let code = cluster.play(&playbook, |options| options.check = true).await;
+            let members = MEMBERS.map(|host| cluster.of(host, |member| (member.up, member.stops, member.scheduled)));
+            assert_eq!(members, [(true, 0, None); 3], "{code} {playbook}");
+            // A stop that the text does not show is held at its gate, and the run says so.
+            assert!(
+                code != 0 || !["renew", "stop-by-a-script"].iter().any(|hidden| task.contains(hidden)),
+                "{playbook}"
+            );
+        });
+    join_all(tried).await;
+}
+
+#[tokio::test]
 async fn a_broken_member_goes_first_however_few_hosts_work_at_a_time() {
     for described in [false, true] {
         for (serial, throttle, forks) in [(0, 0, 5), (1, 0, 5), (2, 0, 5), (0, 1, 5), (0, 0, 2)] {

@@ -103,7 +103,7 @@ impl Lines {
     fn text(&self, kind: &Kind) -> String {
         match kind {
             Kind::RunStarted { run, version, hosts, check, .. } => {
-                let check = if *check { "; check run: nothing is changed" } else { "" };
+                let check = if *check { "; check run" } else { "" };
                 let hosts = if hosts.len() == 1 { "1 host".to_owned() } else { format!("{} hosts", hosts.len()) };
                 format!("quorate {}: run {}, {hosts}{check}\n", line(version), line(run))
             }
