@@ -130,7 +130,7 @@ fn a_tag_that_no_task_has_is_a_warning() {
 #[test]
 fn a_host_that_cannot_be_reached_refuses_the_run_only_if_it_is_the_last() {
     let quorate = with("", "- ping:");
-    quorate.file("inv", "[web]\nh1\nh2 ansible_port=many\n");
+    quorate.file("inv", "[web]\nh1\nh2 ansible_connection=telepathy\n");
     let output = quorate.run(&CHECK);
     assert!(code(&output) == 0 && stderr(&output).contains("--> inv:3:"), "{}", stderr(&output));
     assert_eq!(code(&quorate.run(&[&CHECK[..], &["--limit", "h2"]].concat())), 5);

@@ -19,7 +19,9 @@ fn static_errors_are_reported_before_any_host_is_contacted() {
     assert!(said.contains("`inventory_hostnam`") && said.contains("`inventory_hostname`"), "{said}");
     let said = refusals(&play("{name: one, debug: {}}"), |options| options.start_at = Some("onw".to_owned()));
     assert!(said.contains("no task `onw`"), "{said}");
-    let said = refusals(&play("{debug: {}, tags: config}"), |options| options.tags.only = vec!["cnofig".to_owned()]);
+    let said = refusals(&play("{debug: {}, tags: config}"), |options| {
+        (options.tags.only, options.strict) = (vec!["cnofig".to_owned()], true);
+    });
     assert!(said.contains("`config`"), "{said}");
     let said = refusals("- hosts: g\n  serial: 2\n  rolling: {guard: etcd}\n  tasks: []\n", |_| {});
     assert!(said.contains("one host at a time"), "{said}");

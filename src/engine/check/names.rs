@@ -6,6 +6,7 @@ use std::rc::Rc;
 use crate::engine::run::nodes::{innermost, texts_of};
 use crate::engine::run::prepared::Run;
 use crate::engine::run::scope::{BUILT_IN, HostScope};
+use crate::engine::run::store::FACTS;
 use crate::inventory::{Node, Place, Problem};
 use crate::modules;
 use crate::modules::arguments::as_written;
@@ -50,12 +51,11 @@ pub(super) fn problems(rule: &Rule<'_>, defined: &Defined) -> Findings {
         if !defined.is_open {
             undefined.extend(undefined_in(one, names, &run.templates, &defined.known));
         }
-        if !sets_facts {
-            undefined.extend(defined.missing_facts(&one.text, &one.place, names, one));
-        }
-        if undefined.is_empty() {
+        let facts = if sets_facts { Vec::new() } else { defined.missing_facts(&one.text, &one.place, names, one) };
+        if undefined.is_empty() && facts.is_empty() {
             found.problems.extend(check.too_early(named));
         }
+        found.weighed(facts, || check.weigh(named, check.needs_its_fact(named)));
         found.weighed(undefined, || check.weigh(named, false));
     }
     check.variables(&all, &mut found);
@@ -104,6 +104,14 @@ impl Check<'_> {
 
     fn tasks_of(&self, one: &Use) -> impl Iterator<Item = &Task> {
         self.tasks.get(one.tasks.clone()).unwrap_or_default().iter().copied()
+    }
+
+    /// Whether a text fails without the one entry of `ansible_facts` that it uses, and no module of Ansible can have set that.
+    fn needs_its_fact(&self, named: &Named) -> bool {
+        let (one, sites) = (&named.one, &self.rule.sites);
+        let mut of_use = self.tasks_of(one).filter_map(|task| sites.of_task(task));
+        let is_closed = of_use.all(|site| !sites.may_be_set(FACTS, site));
+        is_closed && named.names.facts.len() == 1 && Templates::always_needs(&one.text, one.bare, FACTS)
     }
 
     /// Finds a name that stops the run although it is defined somewhere: only for other hosts, or only by a later task.

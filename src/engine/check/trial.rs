@@ -8,6 +8,7 @@ use crate::ansible::Variables;
 use crate::engine::run::nodes::texts_of;
 use crate::engine::run::scope::HostScope;
 use crate::inventory::{Node, NodeValue, Place, Problem, ScalarStyle};
+use crate::modules::arguments::is_template;
 use crate::playbook::{Expression, Scope, Templates, TextKind, Variable};
 
 /// How many variables deep a fault is followed.
@@ -71,7 +72,7 @@ impl<'t> Trial<'t> {
         matches!(answer, Some(Err(_)))
     }
 
-    /// Whether a text needs a variable that will be missing, whatever its other variables will be.
+    /// Whether a text needs a variable that will be missing or wrong, whatever its other variables will be.
     pub(super) fn lacks(&self, text: &str, bare: bool) -> bool {
         self.lacks_within(text, bare, DEPTH)
     }
@@ -82,7 +83,11 @@ impl<'t> Trial<'t> {
         needed.any(|name| match self.scope.get(name) {
             None => !(self.may_differ)(name, false),
             Some(Variable::Source(node)) if depth > 0 && node.tag.is_none() && !(self.may_differ)(name, true) => {
-                node.as_str().is_some_and(|text| self.lacks_within(text, false, depth - 1))
+                let templates = &self.scope.run.templates;
+                node.as_str().filter(|text| is_template(text)).is_some_and(|text| {
+                    let is_wrong = !templates.faults_in(text, &node.place, TextKind::Value).is_empty();
+                    (is_wrong && !Templates::may_pass_by(text, false)) || self.lacks_within(text, false, depth - 1)
+                })
             }
             Some(_) => false,
         })
