@@ -276,7 +276,9 @@ async fn kept(
     mut result: Map<String, Value>,
 ) -> Result<Outcome, Failure> {
     let mut diff = Vec::new();
-    let changed = settle(call, dest, stat, &wanted.for_file(Some(stat), Sort::File, None), &mut diff).await?;
+    let attributes = wanted.with_umask(call).await?.for_file(Some(stat), Sort::File, None);
+    let changed = settle(call, dest, stat, &attributes, &mut diff).await?;
+    let changed = wanted.labels.settle(call, &[dest.to_string()], &mut diff).await? || changed;
     let after = if changed { call.probe.stat(dest, true).await? } else { None };
     describe(after.as_ref().unwrap_or(stat), &mut result);
     let msg = if changed { "file already exists but file attributes changed" } else { "file already exists" };

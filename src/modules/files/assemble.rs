@@ -15,6 +15,7 @@ use crate::transport::BoxFuture;
 use crate::writing::attributes::{FILE, Wanted, check_written, needed_path};
 use crate::writing::deliver::{Content, Delivery, deliver, failed};
 use crate::writing::local;
+use crate::writing::results::with_single_diff;
 use crate::{Call, Failure, Module, Outcome};
 
 const OWN: [Argument; 10] = [
@@ -78,7 +79,8 @@ impl Module for Assemble {
             if call.flag("remote_src") {
                 done.result.insert("msg".to_owned(), Value::from("OK"));
             }
-            Ok(Outcome { changed: done.changed, result: done.result, diff, ..Outcome::default() })
+            done.result.shift_remove("diff");
+            Ok(with_single_diff(Outcome { changed: done.changed, result: done.result, diff, ..Outcome::default() }))
         })
     }
 }

@@ -52,7 +52,7 @@ impl Module for BlockInFile {
         Box::pin(async move {
             let file = TextFile::read(&call).await?;
             if !file.exists() && !call.flag("create") {
-                return Err(file.missing(&call));
+                return Err(file.missing("Path"));
             }
             let is_wanted = call.text("state") != Some("absent");
             if !file.exists() && !is_wanted {

@@ -1,24 +1,25 @@
 //! `copy`: copies files and folders of the control machine, or text from the playbook, to a host.
 //!
-//! Differs from Ansible: no `md5sum` is returned (MD5 is not trusted for anything); `remote_src` copies only single files; `local_follow` is always
-//! on; for attributes and modes see `attributes`. A diff shows contents only if
-//! both sides are text of at most 104448 bytes, and never those of an encrypted file.
+//! Differs from Ansible: a diff shows contents only if both sides are text of at most 104448 bytes, and never those of an encrypted file.
+
+mod remote_tree;
 
 use std::path::{Path, PathBuf};
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::events::{Diff, Fault};
 use crate::inventory::{Node, NodeValue, Problem};
 use crate::playbook::template::json_text;
-use crate::remote::{Attributes, RemotePath, Stat};
+use crate::remote::{RemotePath, Stat};
 use crate::transport::BoxFuture;
 
 use crate::contract::row::{Argument, Retry, RoleFile, Row, Shape, joined};
-use crate::writing::attributes::{FILE, Sort, Wanted, check_written, needed_path};
+use crate::writing::attributes::{FILE, Sort, Wanted, check_written, needed_path, settle};
 use crate::writing::deliver::{Content, Delivered, Delivery, LocalFile, deliver, deliver_over, failed, look};
 use crate::writing::encrypted;
 use crate::writing::local;
+use crate::writing::results::{registered, worded};
 use crate::{Call, Failure, Module, Outcome};
 
 const FORCE: Argument = Argument::new("force", Shape::Bool, "replace a file whose contents differ").default("yes");
@@ -44,6 +45,7 @@ pub(crate) const RETURNS: &[(&str, &str)] = &[
     ("dest", "the file or folder on the host"),
     ("src", "the source"),
     ("checksum", "the file's SHA-1, in hex"),
+    ("md5sum", "the file's MD5, in hex, if the file was changed"),
     ("backup_file", "the new path of the replaced file"),
     ("mode", "the permission bits, in octal"),
     ("owner", "the owner"),
@@ -58,12 +60,9 @@ pub(crate) const RETURNS: &[(&str, &str)] = &[
 /// name of the backup.
 pub(crate) const RETRY: Retry = Retry::Unless("backup", &["true"]);
 
-/// The maximum depth of nested folders; a link to a parent folder would otherwise recurse forever.
-const DEPTH: usize = 64;
-
 /// The table row of `copy`.
 pub const ROW: Row = Row {
-    arguments: &joined::<19>(
+    arguments: &joined::<21>(
         &[
             Argument::new(
                 "src",
@@ -72,9 +71,15 @@ pub const ROW: Row = Row {
             ),
             Argument::new("content", Shape::Any, "the contents of the file; lists and mappings become JSON"),
             DEST,
-            Argument::new("remote_src", Shape::Bool, "src is a file on the host").default("no"),
+            Argument::new("remote_src", Shape::Bool, "src is on the host").default("no"),
             Argument::new("decrypt", Shape::Bool, "decrypt files that are encrypted with Ansible Vault").default("yes"),
             Argument::new("directory_mode", Shape::Any, "the mode of new folders when a folder is copied"),
+            Argument::new(
+                "local_follow",
+                Shape::Bool,
+                "copy the targets of links in a folder; by default, only for local folders",
+            ),
+            Argument::new("checksum", Shape::Text, "the SHA-1 that the source must have, in hex"),
         ],
         &SHARED,
     ),
@@ -126,7 +131,7 @@ async fn text(call: &Call<'_>, wanted: &Wanted, diff: &mut Vec<Diff>) -> Result<
     let dest = needed_path(call, "dest")?;
     let (there, kind) = look(call, &dest).await?;
     if kind == Some("directory") || call.text("dest").is_some_and(|dest| dest.ends_with('/')) {
-        return Err(failed(call, &dest, "is a folder; with `content`, dest must be a file"));
+        return Err(worded("can not use content with a dir as dest", json!({ "dest": dest.as_str() })));
     }
     let bytes = match call.args.get("content") {
         Some(Value::String(text)) => text.clone().into_bytes(),
@@ -138,22 +143,29 @@ async fn text(call: &Call<'_>, wanted: &Wanted, diff: &mut Vec<Diff>) -> Result<
     };
     let order =
         Delivery { dest, content: Content::Bytes(bytes), wanted, replace: call.flag("force"), shown_source: None };
-    deliver_over(call, order, there, diff).await
+    single(call, order, there, diff).await
 }
 
 async fn remote(call: &Call<'_>, wanted: &Wanted, diff: &mut Vec<Diff>) -> Result<Delivered, Failure> {
     let source = needed_path(call, "src")?;
     let Some(stat) = call.probe.stat(&source, true).await? else {
-        return Err(failed(call, &source, "no such file on the host"));
+        return Err(worded(format!("Source {source} not found"), json!({})));
     };
+    if stat.kind == "directory" {
+        return remote_tree::copy(call, wanted, &source, &stat).await;
+    }
     if stat.kind != "file" {
-        return Err(failed(call, &source, &format!("is a {}; with `remote_src` only files are copied", stat.kind)));
+        return Err(failed(
+            call,
+            &source,
+            &format!("is a {}; with `remote_src` only files and folders are copied", stat.kind),
+        ));
     }
     let (dest, there) = destination(call, source.name()).await?;
     let shown_source = Some(source.to_string());
     let content = Content::Remote(source, Box::new(stat));
     let order = Delivery { dest, content, wanted, replace: call.flag("force"), shown_source };
-    deliver_over(call, order, there, diff).await
+    single(call, order, there, diff).await
 }
 
 async fn file(call: &Call<'_>, wanted: &Wanted, path: &Path, diff: &mut Vec<Diff>) -> Result<Delivered, Failure> {
@@ -162,6 +174,23 @@ async fn file(call: &Call<'_>, wanted: &Wanted, path: &Path, diff: &mut Vec<Diff
     let content = source(call, path, call.flag("decrypt")).await?;
     let shown_source = Some(path.display().to_string());
     let order = Delivery { dest, content, wanted, replace: call.flag("force"), shown_source };
+    single(call, order, there, diff).await
+}
+
+/// Delivers the only file of a task, if it has the checksum that the task names.
+async fn single(
+    call: &Call<'_>,
+    order: Delivery<'_>,
+    there: Option<Stat>,
+    diff: &mut Vec<Diff>,
+) -> Result<Delivered, Failure> {
+    if let Some(expected) = call.text("checksum").filter(|sum| !sum.is_empty()) {
+        let found = order.content.sha1(call).await?;
+        if found != expected {
+            let msg = "Copied file does not match the expected checksum. Transfer failed.";
+            return Err(worded(msg, json!({ "checksum": found, "expected_checksum": expected })));
+        }
+    }
     deliver_over(call, order, there, diff).await
 }
 
@@ -184,7 +213,7 @@ pub(crate) async fn destination(call: &Call<'_>, name: &str) -> Result<(RemotePa
     if kind.is_none()
         && let Some(change) = &call.change
     {
-        let wanted = Wanted::with_mode(call, "directory_mode")?;
+        let wanted = Wanted::with_mode(call, "directory_mode")?.with_umask(call).await?;
         change.mkdir(&dest, &wanted.for_file(None, Sort::Folder, None), true).await?;
     }
     let inside = dest
@@ -202,44 +231,87 @@ async fn folder(
     contents: bool,
     diff: &mut Vec<Diff>,
 ) -> Result<Delivered, Failure> {
-    let mut dest = needed_path(call, "dest")?;
+    let into = needed_path(call, "dest")?;
+    let mut top = into.clone();
     if !contents {
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        dest = dest.child(name).ok_or_else(|| failed(call, &dest, &format!("`{name}` is not a valid folder name")))?;
+        top = into.child(name).ok_or_else(|| failed(call, &into, &format!("`{name}` is not a valid folder name")))?;
     }
-    let folders = Wanted::with_mode(call, "directory_mode")?;
-    let attributes = folders.for_file(None, Sort::Folder, None);
+    let folders = Wanted::with_mode(call, "directory_mode")?.with_umask(call).await?;
+    let follows = call.args.get("local_follow") != Some(&Value::Bool(false));
     let mut changed = false;
-    let mut left = vec![(path.to_path_buf(), dest.clone(), 0)];
-    while let Some((from, to, depth)) = left.pop() {
-        changed |= make_folder(call, &to, &attributes).await?;
+    let mut files = Vec::new();
+    let mut left = vec![Folder { from: path.to_path_buf(), to: top, above: Vec::new() }];
+    while let Some(Folder { from, to, mut above }) = left.pop() {
+        changed |= make_folder(call, &to, &folders).await?;
+        above.extend(from.canonicalize());
         for (path, name) in entries(&from)? {
-            let Some(to) = to.child(&name).filter(|_| depth < DEPTH) else {
-                let what = format!("{}: invalid name on the host, or over {DEPTH} folders deep", path.display());
-                return Err(Failure::new(Fault::Failed, what));
+            let Some(to) = to.child(&name) else {
+                return Err(Failure::new(Fault::Failed, format!("{}: not a valid name on the host", path.display())));
             };
-            if path.is_dir() {
-                left.push((path, to, depth + 1));
-                continue;
+            if let Some(target) = kept_link(&path, follows, &above) {
+                changed |= make_link(call, &to, &target, wanted).await?;
+            } else if path.is_dir() {
+                left.push(Folder { from: path, to, above: above.clone() });
+            } else {
+                let content = source(call, &path, call.flag("decrypt")).await?;
+                let order = Delivery { dest: to, content, wanted, replace: call.flag("force"), shown_source: None };
+                let done = deliver(call, order, diff).await?;
+                changed |= done.changed;
+                files.push(done.result);
             }
-            let content = source(call, &path, call.flag("decrypt")).await?;
-            let order = Delivery { dest: to, content, wanted, replace: call.flag("force"), shown_source: None };
-            changed |= deliver(call, order, diff).await?.changed;
         }
     }
-    let mut result = Map::new();
+    // As in Ansible, the result for a folder with one file is that of the file.
+    let mut result = match <[_; 1]>::try_from(files) {
+        Ok([only]) => only,
+        Err(_) => {
+            Map::from_iter([("dest".to_owned(), Value::from(format!("{}/", into.as_str().trim_end_matches('/'))))])
+        }
+    };
     result.insert("src".to_owned(), Value::from(path.display().to_string()));
-    result.insert("dest".to_owned(), Value::from(dest.as_str()));
+    if call.diff {
+        result.insert("diff".to_owned(), diff.iter().map(registered).collect());
+    }
     Ok(Delivered { changed, result })
 }
 
-async fn make_folder(call: &Call<'_>, path: &RemotePath, attributes: &Attributes) -> Result<bool, Failure> {
+/// A local folder that is still to be copied.
+struct Folder {
+    from: PathBuf,
+    to: RemotePath,
+    /// The real paths of the folders that lead to it.
+    above: Vec<PathBuf>,
+}
+
+/// Returns the target of a link that is copied as a link: links are not followed, or this one leads nowhere or in a circle.
+fn kept_link(path: &Path, follows: bool, above: &[PathBuf]) -> Option<String> {
+    let target = path.read_link().ok()?;
+    let leads_on = path.canonicalize().is_ok_and(|real| !above.iter().any(|folder| folder.starts_with(&real)));
+    (!follows || !leads_on).then(|| target.to_string_lossy().into_owned())
+}
+
+async fn make_link(call: &Call<'_>, path: &RemotePath, target: &str, wanted: &Wanted) -> Result<bool, Failure> {
+    let mut there = call.probe.stat(path, false).await?;
+    let is_new = there.as_ref().and_then(|stat| stat.target.as_deref()) != Some(target);
+    if is_new {
+        let Some(change) = &call.change else { return Ok(true) };
+        change.symlink(path, target, true).await?;
+        there = call.probe.stat(path, false).await?;
+    }
+    let Some(there) = there else { return Ok(is_new) };
+    let owners = Wanted { mode: None, ..wanted.clone() }.for_file(None, Sort::File, None);
+    Ok(settle(call, path, &there, &owners, &mut Vec::new()).await? || is_new)
+}
+
+async fn make_folder(call: &Call<'_>, path: &RemotePath, wanted: &Wanted) -> Result<bool, Failure> {
     match call.probe.stat(path, true).await? {
         Some(stat) if stat.kind == "directory" => Ok(false),
         Some(stat) => Err(failed(call, path, &format!("is a {}; expected a folder", stat.kind))),
         None => {
             if let Some(change) = &call.change {
-                change.mkdir(path, attributes, true).await?;
+                change.mkdir(path, &wanted.for_file(None, Sort::Folder, None), true).await?;
+                wanted.labels.settle_context(call, &[path.to_string()]).await?;
             }
             Ok(true)
         }

@@ -2,9 +2,7 @@
 //!
 //! Local names come from the playbook and from the inventory's name of the host, never from what the host returns.
 //!
-//! Differs from Ansible: no `md5sum` is returned; files get mode 0600, since fetched files are often secret; the
-//! transfer is always checked by SHA-256, and `validate_checksum: no` is refused; a missing file fails the task unless
-//! `fail_on_missing` is off.
+//! Differs from Ansible: files get mode 0600, since fetched files are often secret.
 
 use std::path::{Path, PathBuf};
 
@@ -12,13 +10,14 @@ use serde_json::{Map, Value};
 use sha1::{Digest, Sha1};
 
 use crate::events::Fault;
-use crate::inventory::{Node, NodeValue, Problem, written_path};
+use crate::inventory::written_path;
 use crate::remote::RemotePath;
 use crate::transport::BoxFuture;
 
 use crate::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::writing::attributes::{check_written, needed_path};
-use crate::writing::deliver::{failed, hex};
+use crate::writing::attributes::check_written;
+use crate::writing::deliver::{failed, hex, local_md5};
+use crate::writing::host_paths::absolute;
 use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `fetch`.
@@ -34,16 +33,17 @@ pub const ROW: Row = Row {
         Argument::new("flat", Shape::Bool, "dest is the path of the file, or of its folder if it ends in `/`")
             .default("no"),
         Argument::new("fail_on_missing", Shape::Bool, "fail if the file is missing").default("yes"),
-        Argument::new("validate_checksum", Shape::Bool, "checksums are always compared").default("yes"),
+        Argument::new("validate_checksum", Shape::Bool, "fail if the file changes during the transfer").default("yes"),
     ],
     returns: &[
         ("dest", "the local file"),
         ("checksum", "the local file's SHA-1, in hex"),
+        ("md5sum", "the local file's MD5, in hex"),
         ("remote_checksum", "the SHA-1 of the file on the host"),
         ("file", "the file on the host"),
     ],
     check: CheckMode::Skipped("check mode not (yet) supported for this module"),
-    preflight_local: Some(preflight),
+    preflight_local: Some(|args, _| check_written(args, &["src"])),
     module: Some(&Fetch),
     ..Row::new("fetch", "copies a file from the host to the control machine")
 };
@@ -53,27 +53,13 @@ struct Fetch;
 impl Module for Fetch {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let path = needed_path(&call, "src")?;
-            if !call.flag("validate_checksum") {
-                return Err(Failure::new(Fault::Failed, "fetch: validate_checksum can't be turned off"));
-            }
-            let dest = destination(&call, &path)?;
-            let mut result = Map::new();
-            result.insert("file".to_owned(), Value::from(path.as_str()));
+            let src = call.text("src").unwrap_or_default();
+            let path = absolute(&call.probe, src).await?;
+            let dest = destination(&call, src)?;
+            let mut result = Map::from_iter([("file".to_owned(), Value::from(src))]);
             let size = match call.probe.stat(&path, true).await? {
-                None if call.flag("fail_on_missing") => {
-                    return Err(failed(&call, &path, "the remote file does not exist"));
-                }
-                None => {
-                    let msg = "the remote file does not exist, not transferring, ignored";
-                    result.insert("msg".to_owned(), Value::from(msg));
-                    return Ok(Outcome { result, ..Outcome::default() });
-                }
-                Some(stat) if stat.kind != "file" => {
-                    let what = format!("is a {}; fetch copies only single files", stat.kind);
-                    return Err(failed(&call, &path, &what));
-                }
-                Some(stat) => stat.size,
+                Some(stat) if stat.kind == "file" => stat.size,
+                other => return not_fetched(&call, &path, other.map(|stat| stat.kind), result),
             };
             let remote = call.probe.sha1(&path).await?;
             let changed = local_sum(&dest).await?.as_deref() != Some(&remote);
@@ -83,35 +69,44 @@ impl Module for Fetch {
             let sum = local_sum(&dest).await?.unwrap_or_default();
             result.insert("dest".to_owned(), Value::from(dest.display().to_string()));
             result.insert("checksum".to_owned(), Value::from(sum));
+            result.insert("md5sum".to_owned(), Value::from(local_md5(&dest).await));
             result.insert("remote_checksum".to_owned(), Value::from(remote));
             Ok(Outcome { changed, result, ..Outcome::default() })
         })
     }
 }
 
-fn preflight(args: &Node, _: &Path) -> Vec<Problem> {
-    let mut problems = check_written(args, &["src"]);
-    if let Some(node) = args.get("validate_checksum").filter(|node| matches!(node.value, NodeValue::Bool(false))) {
-        let what = "fetch: validate_checksum can't be turned off";
-        problems.push(Problem::new(&node.place, what).help("remove it: checksums are always compared"));
+/// Returns the answer for a source that is missing, or of a kind that is not a file.
+fn not_fetched(
+    call: &Call<'_>,
+    path: &RemotePath,
+    kind: Option<&str>,
+    mut result: Map<String, Value>,
+) -> Result<Outcome, Failure> {
+    let why = match kind {
+        None => "the remote file does not exist".to_owned(),
+        Some("directory") => "remote file is a directory, fetch cannot work on directories".to_owned(),
+        Some(kind) => format!("remote file is a {kind}, fetch copies only regular files"),
+    };
+    if call.flag("fail_on_missing") {
+        return Err(failed(call, path, &why).with(result));
     }
-    problems
+    result.insert("msg".to_owned(), Value::from(format!("{why}, not transferring, ignored")));
+    Ok(Outcome { result, ..Outcome::default() })
 }
 
-/// Returns the local path of the file.
-fn destination(call: &Call<'_>, path: &RemotePath) -> Result<PathBuf, Failure> {
+/// Returns the local path of the file that the task calls `src`.
+fn destination(call: &Call<'_>, src: &str) -> Result<PathBuf, Failure> {
     let wrong = |what: String| Failure::new(Fault::Failed, what);
     let text = call.text("dest").unwrap_or_default();
-    if Path::new(text).components().any(|part| part == std::path::Component::ParentDir) {
-        return Err(wrong(format!("fetch: dest `{text}` contains `..`")));
-    }
     let dest = written_path(call.playbook_dir, text);
     if call.flag("flat") {
         if text.ends_with('/') {
-            return Ok(dest.join(path.name()));
+            return Ok(dest.join(Path::new(src).file_name().unwrap_or_default()));
         }
         if dest.is_dir() {
-            let what = "fetch: dest is an existing folder; add a trailing slash to store the file in it";
+            let what =
+                "dest is an existing directory, use a trailing slash if you want to fetch src into that directory";
             return Err(wrong(what.to_owned()));
         }
         return Ok(dest);
@@ -119,7 +114,14 @@ fn destination(call: &Call<'_>, path: &RemotePath) -> Result<PathBuf, Failure> {
     if call.host.contains(['/', '\0']) || matches!(call.host, "." | ".." | "") {
         return Err(wrong(format!("fetch: `{}` is not a valid name for a local folder; use `flat`", call.host)));
     }
-    Ok(dest.join(call.host).join(path.as_str().trim_start_matches('/')))
+    // `src` may come from the host, which must not choose a place outside of its folder.
+    if src.split('/').any(|part| part == "..") {
+        return Err(wrong(format!("fetch: `{src}` contains `..`, and would leave the host's folder; use `flat`")));
+    }
+    Ok(src
+        .split('/')
+        .filter(|part| !matches!(*part, "" | "."))
+        .fold(dest.join(call.host), |path, part| path.join(part)))
 }
 
 /// SHA-1 of a local file; nothing if it does not exist.
@@ -154,7 +156,7 @@ async fn carry(call: &Call<'_>, path: &RemotePath, size: u64, dest: &Path) -> Re
     let partial = partial.map_err(|error| own_disk(folder, &error))?;
     let sink = partial.reopen().map_err(|error| own_disk(dest, &error))?;
     let arrived = call.probe.download(path, size, tokio::fs::File::from_std(sink)).await?;
-    let expected = call.probe.sha256(path).await?;
+    let expected = if call.flag("validate_checksum") { call.probe.sha256(path).await? } else { arrived.clone() };
     if arrived != expected {
         let what =
             format!("changed during the transfer: expected SHA-256 {expected}, found {arrived}; nothing was kept");

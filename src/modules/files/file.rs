@@ -1,34 +1,40 @@
 //! `file`: creates and removes files, folders and links on a host, and sets their attributes.
 //!
 //! Differs from Ansible: entries directly under `/` and the system's own folders are never removed recursively, nor is
-//! anything mounted below a folder; `access_time` and `modification_time` are only `now` or `preserve`; a folder that
-//! is not empty is never replaced by a link, not even with `force`; for symbolic modes see `attributes`.
+//! anything mounted below a folder.
 
 use std::path::Path;
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::events::{Diff, Fault};
 use crate::inventory::{Node, Problem};
-use crate::remote::{RemotePath, Stat};
+use crate::remote::{Attributes, RemoteError, RemotePath, Stat};
 use crate::transport::BoxFuture;
 
 use crate::contract::row::{Argument, Retry, Row, Shape, joined};
 use crate::writing::attributes::{FILE, Sort, Wanted, check_written, describe, needed_path, settle};
 use crate::writing::deliver::failed;
+use crate::writing::labels;
+use crate::writing::results::{Warnings, worded};
 use crate::{Call, Failure, Module, Outcome};
+use times::Times;
 
 mod link;
+mod times;
 mod tree;
 
-/// `touch` for only one of the two times.
-const TOUCH_ONE: &str = r#"exec touch -c "$1" -- "$2""#;
+/// Prints the path with every link in it followed, even if it leads nowhere.
+const REAL_PATH: &str = r#"exec readlink -n -m -- "$1""#;
+/// Succeeds if the start of the file contains a NUL.
+const IS_BINARY: &str = r#"[ -f "$1" ] && [ "$(head -c 8192 -- "$1" | tr -dc '\000' | wc -c)" -gt 0 ]"#;
 
-const TIMES: &[&str] = &["now", "preserve"];
+/// How the times are written unless a task says otherwise.
+const TIME_FORMAT: &str = "%Y%m%d%H%M.%S";
 
 /// The table row of `file`.
 pub const ROW: Row = Row {
-    arguments: &joined::<17>(
+    arguments: &joined::<20>(
         &[
             Argument::new("path", Shape::Path, "the path on the host").aliases(&["dest", "name"]).required(),
             Argument::new(
@@ -37,14 +43,17 @@ pub const ROW: Row = Row {
                 "what must be at the path; by default what is there already, else `file`",
             )
             .choices(&["absent", "directory", "file", "hard", "link", "touch"]),
-            Argument::new("src", Shape::Text, "for a link: its target; for a hard link: the file, as an absolute path"),
+            Argument::new("src", Shape::Text, "for a link: its target; for a hard link: the file"),
             Argument::new("recurse", Shape::Bool, "for a folder: set the attributes of everything in it too")
                 .default("no"),
             Argument::new("force", Shape::Bool, "create a link with a missing target, or in place of a file")
                 .default("no"),
-            Argument::new("follow", Shape::Bool, "for a link: work on its target").default("yes"),
-            Argument::new("access_time", Shape::Text, "for `touch`: the access time").choices(TIMES),
-            Argument::new("modification_time", Shape::Text, "for `touch`: the modification time").choices(TIMES),
+            Argument::new("follow", Shape::Bool, "work on the targets of links, also with `recurse`").default("yes"),
+            Argument::new("access_time", Shape::Text, "`now`, `preserve`, or a local time of the host"),
+            Argument::new("access_time_format", Shape::Text, "how that time is written").default(TIME_FORMAT),
+            Argument::new("modification_time", Shape::Text, "`now`, `preserve`, or a local time of the host"),
+            Argument::new("modification_time_format", Shape::Text, "how that time is written").default(TIME_FORMAT),
+            Argument::new("_diff_peek", Shape::Bool, "change nothing, and only return `appears_binary`"),
         ],
         &FILE,
     ),
@@ -58,6 +67,7 @@ pub const ROW: Row = Row {
         ("uid", "the owner's UID"),
         ("gid", "the group's GID"),
         ("size", "the size in bytes"),
+        ("secontext", "the SELinux context, if the host uses SELinux"),
     ],
     preflight_local: Some(preflight),
     begins_anew: Retry::Always,
@@ -72,37 +82,24 @@ struct Act<'a, 'c> {
     call: &'a Call<'c>,
     path: RemotePath,
     wanted: Wanted,
+    times: Times,
     /// What is at the path itself; links are not followed.
     there: Option<Stat>,
     /// What is there now, if that is known: nothing was changed, or the change said what it has left.
     left: Option<Stat>,
+    /// The changes, with a line `name: value` on both sides for each attribute.
     diff: Vec<Diff>,
+    /// What was in a folder that is removed.
+    contents: Option<Value>,
     result: Map<String, Value>,
 }
 
 impl Module for File {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let path = needed_path(&call, "path")?;
-            let wanted = Wanted::of(&call)?;
-            let there = call.probe.stat(&path, false).await?;
-            let state = state(&call, there.as_ref());
-            if call.flag("recurse") && state != "directory" {
-                return Err(failed(&call, &path, "`recurse` works only with state=directory"));
-            }
-            if call.args.contains_key("src") && !matches!(state, "link" | "hard") {
-                return Err(failed(&call, &path, "`src` works only with state=link and state=hard"));
-            }
-            let mut act = Act { call: &call, path, wanted, there, left: None, diff: Vec::new(), result: Map::new() };
-            let changed = match state {
-                "absent" => act.absent().await?,
-                "directory" => act.directory().await?,
-                "link" => act.symlink().await?,
-                "hard" => act.hardlink().await?,
-                "touch" => act.touch().await?,
-                _ => act.file().await?,
-            };
-            Ok(Outcome { changed, result: act.result, diff: act.diff, ..Outcome::default() })
+            let mut warnings = Warnings::default();
+            let answer = establish(&call, &mut warnings).await;
+            warnings.attach(answer)
         })
     }
 }
@@ -111,17 +108,97 @@ fn preflight(args: &Node, _: &Path) -> Vec<Problem> {
     check_written(args, &["path", "dest", "name"])
 }
 
+async fn establish(call: &Call<'_>, warnings: &mut Warnings) -> Result<Outcome, Failure> {
+    if call.text("path") == Some("") && call.text("state") == Some("absent") {
+        let result = Map::from_iter([("path".to_owned(), json!("")), ("state".to_owned(), json!("absent"))]);
+        return Ok(Outcome { result, ..Outcome::default() });
+    }
+    let (path, there) = subject(call, warnings).await?;
+    if call.args.contains_key("_diff_peek") {
+        return peek(call, &path).await;
+    }
+    let state = state(call, there.as_ref());
+    if call.flag("recurse") && state != "directory" {
+        return Err(worded("recurse option requires state to be 'directory'", json!({ "path": path.as_str() })));
+    }
+    if source(call)?.is_some() && !matches!(state, "link" | "hard") {
+        return Err(worded("src option requires state to be 'link' or 'hard'", json!({ "path": path.as_str() })));
+    }
+    let wanted = Wanted::of(call)?.with_umask(call).await?;
+    if call.change.is_none() && state != "absent" {
+        warn_of_missing_owners(call, &wanted, there.as_ref(), warnings).await?;
+    }
+    let times = Times::of(call, state == "touch").await?;
+    let mut act =
+        Act { call, path, wanted, times, there, left: None, diff: Vec::new(), contents: None, result: Map::new() };
+    let changed = match state {
+        "absent" => act.absent().await?,
+        "directory" => act.directory().await?,
+        "link" => act.symlink().await?,
+        "hard" => act.hardlink().await?,
+        "touch" => act.touch().await?,
+        _ => act.file().await?,
+    };
+    if call.diff && (changed || state != "absent") {
+        act.result.insert("diff".to_owned(), act.registered_diff());
+    }
+    Ok(Outcome { changed, result: act.result, diff: act.diff, ..Outcome::default() })
+}
+
+/// Returns the path to work on, and what is there. A hard link to a folder goes into that folder.
+async fn subject(call: &Call<'_>, warnings: &mut Warnings) -> Result<(RemotePath, Option<Stat>), Failure> {
+    let path = needed_path(call, "path")?;
+    let there = match call.probe.stat(&path, false).await {
+        Err(RemoteError::Failed { detail, .. }) if detail.contains("Permission denied") => {
+            warnings.add(call, format!("Insufficient permissions to access {path}. Treating as absent"))?;
+            None
+        }
+        there => there?,
+    };
+    let is_folder = there.as_ref().is_some_and(|stat| stat.kind == "directory");
+    let name = source(call)?.filter(|_| is_folder && call.text("state") == Some("hard"));
+    let Some(inside) = name.and_then(|name| path.child(name.rsplit('/').next()?)) else { return Ok((path, there)) };
+    let there = call.probe.stat(&inside, false).await?;
+    Ok((inside, there))
+}
+
+async fn peek(call: &Call<'_>, path: &RemotePath) -> Result<Outcome, Failure> {
+    let ran = call.probe.script(&format!("read {path}"), IS_BINARY, &[path.as_str()], None).await?;
+    let mut result = Map::from_iter([
+        ("path".to_owned(), Value::from(path.as_str())),
+        ("appears_binary".to_owned(), Value::from(ran.success())),
+    ]);
+    call.probe.stat(path, false).await?.iter().for_each(|stat| describe(stat, &mut result));
+    Ok(Outcome { result, ..Outcome::default() })
+}
+
 fn state<'a>(call: &'a Call<'_>, there: Option<&Stat>) -> &'a str {
-    if let Some(state) = call.text("state") {
-        return state;
-    }
-    match there.map(|stat| stat.kind) {
-        _ if call.flag("recurse") => "directory",
-        Some("directory") => "directory",
-        Some("link") => "link",
-        _ if call.args.contains_key("src") => "link",
+    call.text("state").unwrap_or(match there {
+        None if call.flag("recurse") => "directory",
+        Some(stat) if matches!(stat.kind, "directory" | "link") => stat.kind,
+        Some(stat) if stat.links > 1 => "hard",
         _ => "file",
+    })
+}
+
+/// Warns in a check run of an owner or group that the host does not have: an earlier task may create it in a real run.
+async fn warn_of_missing_owners(
+    call: &Call<'_>,
+    wanted: &Wanted,
+    there: Option<&Stat>,
+    warnings: &mut Warnings,
+) -> Result<(), Failure> {
+    let owner = wanted.owner.as_ref().filter(|owner| there.is_none_or(|stat| stat.owner != **owner));
+    let group = wanted.group.as_ref().filter(|group| there.is_none_or(|stat| stat.group != **group));
+    for (name, database, noun, id) in [(owner, "passwd", "user", "uid"), (group, "group", "group", "gid")] {
+        let Some(name) = name else { continue };
+        // 2: there is no such entry.
+        if call.probe.run(&["getent", database, "--", name]).await?.rc == 2 {
+            let with = if name.parse::<u32>().is_ok() { format!("with {id} ") } else { String::new() };
+            warnings.add(call, format!("failed to look up {noun} {with}{name}; a real run must create it first"))?;
+        }
     }
+    Ok(())
 }
 
 impl Act<'_, '_> {
@@ -129,25 +206,49 @@ impl Act<'_, '_> {
         self.there.as_ref().map_or("absent", |stat| stat.kind)
     }
 
-    fn failed(&self, what: &str) -> Failure {
-        failed(self.call, &self.path, what)
+    /// Returns a failure with a message that playbooks know from Ansible.
+    fn worded(&self, msg: String) -> Failure {
+        let mut failure = worded(msg, json!({ "path": self.path.as_str(), "state": self.kind() }));
+        self.there.iter().for_each(|stat| describe(stat, &mut failure.result));
+        failure
+    }
+
+    /// Adds the change of an attribute to the diff.
+    fn note(&mut self, name: &str, before: &str, after: &str) {
+        if self.call.diff && before != after {
+            let line = |value: &str| format!("{name}: {value}\n");
+            self.diff.push(Diff { path: self.path.to_string(), before: line(before), after: line(after) });
+        }
     }
 
     /// Adds the change of state to the diff.
     fn turns(&mut self, after: &str) {
-        if self.call.diff {
-            let before = format!("state: {}\n", self.kind());
-            self.diff.push(Diff { path: self.path.to_string(), before, after: format!("state: {after}\n") });
+        self.note("state", self.kind(), after);
+    }
+
+    /// Returns the diff as playbooks see it: a mapping of the attributes that change, for each side.
+    fn registered_diff(&self) -> Value {
+        let mut before = Map::from_iter([("path".to_owned(), Value::from(self.path.as_str()))]);
+        let mut after = before.clone();
+        let changes = self.diff.iter().flat_map(|diff| diff.before.lines().zip(diff.after.lines()));
+        for (old, new) in changes.filter(|(old, new)| old != new) {
+            before.extend(attribute(old));
+            after.extend(attribute(new));
         }
+        before.extend(self.contents.clone().map(|contents| ("path_content".to_owned(), contents)));
+        json!({ "before": before, "after": after })
     }
 
     /// Continues with the target if the path is a link, unless `follow` is off.
     async fn follow(&mut self) -> Result<(), Failure> {
         if self.kind() == "link" && self.call.flag("follow") {
-            if self.call.probe.stat(&self.path, true).await?.is_none() {
-                return Err(self.failed("is a link with a missing target"));
-            }
-            self.path = self.call.probe.canonical(&self.path).await?;
+            let ran = self
+                .call
+                .probe
+                .script(&format!("follow {}", self.path), REAL_PATH, &[self.path.as_str()], None)
+                .await?;
+            let real = RemotePath::from_absolute(&String::from_utf8_lossy(&ran.stdout));
+            self.path = real.ok_or_else(|| failed(self.call, &self.path, "is a link that cannot be followed"))?;
             self.there = self.call.probe.stat(&self.path, false).await?;
         }
         Ok(())
@@ -155,17 +256,23 @@ impl Act<'_, '_> {
 
     /// Sets the attributes and the return values; for something that a check run did not create, only the state.
     async fn finish(&mut self, key: &str, state: &str, sort: Sort) -> Result<bool, Failure> {
+        let call = self.call;
         self.result.insert(key.to_owned(), Value::from(self.path.as_str()));
         let mut changed = false;
         let now = match self.left.take() {
             Some(left) => Some(left),
-            None => self.call.probe.stat(&self.path, false).await?,
+            None => call.probe.stat(&self.path, false).await?,
         };
-        if let Some(now) = now.filter(|now| self.call.change.is_some() || Some(now) == self.there.as_ref()) {
-            let attributes = self.wanted.for_file(Some(&now), sort, None);
-            changed = settle(self.call, &self.path, &now, &attributes, &mut self.diff).await?;
-            let after = if changed { self.call.probe.stat(&self.path, false).await? } else { Some(now) };
+        if let Some(now) = now.filter(|now| call.change.is_some() || Some(now) == self.there.as_ref()) {
+            let mut attributes = self.wanted.for_file(Some(&now), sort, None);
+            // On Linux a link has no mode of its own (symlink(7)).
+            attributes.mode.take_if(|_| now.kind == "link");
+            changed = settle(call, &self.path, &now, &attributes, &mut self.diff).await?;
+            changed |= self.times.settle(call, &self.path, &mut self.diff).await?;
+            changed |= self.wanted.labels.settle(call, &[self.path.to_string()], &mut self.diff).await?;
+            let after = if changed { call.probe.stat(&self.path, false).await? } else { Some(now) };
             after.iter().for_each(|stat| describe(stat, &mut self.result));
+            labels::describe(call, &self.path, &mut self.result).await?;
         }
         self.result.entry("state").or_insert_with(|| Value::from(state));
         Ok(changed)
@@ -178,6 +285,9 @@ impl Act<'_, '_> {
             return Ok(false);
         }
         self.turns("absent");
+        if self.call.diff && self.kind() == "directory" {
+            self.contents = tree::contents(self.call, &self.path).await?;
+        }
         match &self.call.change {
             Some(change) => Ok(change.remove(&self.path, self.kind() == "directory").await?),
             None => Ok(true),
@@ -198,57 +308,61 @@ impl Act<'_, '_> {
                 }
                 true
             }
-            kind => return Err(self.failed(&format!("is a {kind}; expected a folder or nothing"))),
+            kind => return Err(self.worded(format!("{} already exists as a {kind}", self.path))),
         };
         let settled = self.finish("path", "directory", Sort::Folder).await?;
-        let within = !made && self.call.flag("recurse") && tree::settle(self.call, &self.path, &self.wanted).await?;
+        let within =
+            !made && self.call.flag("recurse") && tree::settle(self.call, &self.path, &self.wanted, self.times).await?;
         Ok(made || settled || within)
     }
 
     async fn file(&mut self) -> Result<bool, Failure> {
         self.follow().await?;
-        match self.kind() {
-            "absent" => Err(self.failed("is absent; expected a file (state=touch creates an empty one)")),
-            "directory" => Err(self.failed("is a directory; expected a file")),
-            _ => {
-                self.left = self.there.clone();
-                self.finish("path", "file", Sort::File).await
-            }
+        if let kind @ ("absent" | "directory" | "link") = self.kind() {
+            return Err(self.worded(format!("file ({}) is {kind}, cannot continue", self.path)));
         }
+        self.left = self.there.clone();
+        self.finish("path", "file", Sort::File).await
     }
 
     async fn touch(&mut self) -> Result<bool, Failure> {
+        let given = self.path.clone();
         self.follow().await?;
         let sort = if self.kind() == "directory" { Sort::Folder } else { Sort::File };
-        let preserve = |name| self.call.text(name) == Some("preserve");
-        let access = preserve("access_time");
-        let modification = preserve("modification_time");
-        let new = self.there.is_none();
-        let touched = new || !(access && modification);
-        if new {
+        let is_new = self.there.is_none();
+        let creator = self.call.change.as_ref().filter(|_| is_new);
+        if is_new {
             self.turns("touch");
         }
-        if let Some(change) = self.call.change.as_ref().filter(|_| touched) {
-            if !new && (access || modification) {
-                let one = if access { "-m" } else { "-a" };
-                let act = format!("touch {}", self.path);
-                let ran = change.script(&act, TOUCH_ONE, &[one, self.path.as_str()], None).await?;
-                if !ran.success() {
-                    return Err(self.failed(&ran.words()));
-                }
-            } else {
-                let attributes = self.wanted.for_file(self.there.as_ref(), sort, None);
-                change.touch(&self.path, &attributes).await?;
-            }
+        if let Some(change) = creator {
+            change.touch(&self.path, &Attributes::default()).await?;
         }
-        Ok(self.finish("dest", "file", sort).await? || touched)
+        let shown = self.diff.len();
+        let finished = self.finish("dest", "file", sort).await;
+        if is_new {
+            // A check run cannot know the attributes of a new file, so a real run shows none either.
+            self.diff.truncate(shown);
+        }
+        if let Some(change) = creator.filter(|_| finished.is_err()) {
+            // The first failure is the one to report.
+            let _ = change.remove(&self.path, false).await;
+        }
+        self.result.insert("dest".to_owned(), Value::from(given.as_str()));
+        Ok(finished? || is_new)
     }
 }
 
-/// Returns the `src` argument of a link.
-fn source<'a>(act: &'a Act<'_, '_>) -> Result<Option<&'a str>, Failure> {
-    match act.call.text("src") {
-        Some(text) if text.is_empty() || text.contains(['\0', '\n']) => {
+/// Reads a line of the diff. IDs and times are numbers; a mode is text.
+fn attribute(line: &str) -> Option<(String, Value)> {
+    let (name, text) = line.split_once(": ")?;
+    let number = matches!(name, "atime" | "group" | "mtime" | "owner").then(|| text.parse().ok()).flatten();
+    Some((name.to_owned(), number.map_or_else(|| Value::from(text), Value::Number)))
+}
+
+/// Returns the `src` argument of a link; an empty one counts as missing.
+fn source<'a>(call: &'a Call<'_>) -> Result<Option<&'a str>, Failure> {
+    match call.text("src").filter(|text| !text.is_empty()) {
+        Some(text) if text.contains(['\0', '\n']) => {
             Err(Failure::new(Fault::Failed, format!("src {text:?} is not a path")))
         }
         text => Ok(text),

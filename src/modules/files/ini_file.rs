@@ -64,7 +64,7 @@ impl Module for IniFile {
             let desired = DesiredOption::of(&call)?;
             let file = TextFile::read(&call).await?;
             if !file.exists() && !call.flag("create") {
-                return Err(file.missing(&call));
+                return Err(file.missing("Destination"));
             }
             let (text, msg) = desired.fulfilled(file.text.trim_start_matches('\u{feff}'));
             let mut outcome = if msg == "OK" && !file.exists() {

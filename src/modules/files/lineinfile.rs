@@ -4,12 +4,13 @@
 
 use serde_json::Value;
 
-use crate::events::{Fault, Kind};
+use crate::events::Fault;
 use crate::playbook::patterns::{Flags, Pattern, Replacement};
 use crate::transport::BoxFuture;
 
 use crate::contract::row::{Argument, Retry, Row, Shape, joined};
 use crate::writing::editing::{CREATE, SHARED, TextFile, bare, ended, lines};
+use crate::writing::results::Warnings;
 use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `lineinfile`.
@@ -72,43 +73,48 @@ struct LineInFile;
 impl Module for LineInFile {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let wrong = |msg: &str| Failure::new(Fault::Failed, format!("lineinfile: {msg}"));
-            for name in ["regexp", "search_string"] {
+            let mut warnings = Warnings::default();
+            for (name, noun) in [("regexp", "regular expression"), ("search_string", "search string")] {
                 if call.text(name) == Some("") {
                     let text = format!(
-                        "`{name}` is empty, which matches every line; if that is intended, use the pattern `^`"
+                        "The {noun} is an empty string, which will match every line in the file; if that is intended, use the pattern `^`"
                     );
-                    (call.say)(Kind::Warning { text })?;
+                    warnings.add_once(&call, name, text)?;
                 }
             }
-            let file = TextFile::read(&call).await?;
-            let sought = Sought::of(&call)?;
-            if call.text("state") == Some("absent") {
-                let line = call.text("line");
-                if matches!(sought, Sought::Nothing) && line.is_none() {
-                    return Err(wrong("`state: absent` needs `line`, `search_string` or `regexp`"));
-                }
-                return without(&call, file, &sought, line.unwrap_or_default()).await;
-            }
-            let line = call.text("line").ok_or_else(|| wrong("`line` is missing"))?;
-            let backrefs = call.flag("backrefs");
-            if backrefs && !matches!(sought, Sought::Pattern(_)) {
-                return Err(wrong("`backrefs` needs `regexp`"));
-            }
-            if !file.exists() && !call.flag("create") {
-                return Err(file.missing(&call));
-            }
-            let place = Place::of(&call)?;
-            let desired = DesiredLine { line, sought, place, backrefs, first: call.flag("firstmatch") };
-            let mut all = lines(&file.text);
-            let msg = desired.fulfil(&mut all)?;
-            // An untouched file that is missing is not made.
-            if msg.is_empty() && !file.exists() {
-                return Ok(Outcome::default());
-            }
-            with_backup(file.write(&call, all.concat(), msg, "backup").await)
+            warnings.attach(edit(&call).await)
         })
     }
+}
+
+async fn edit(call: &Call<'_>) -> Result<Outcome, Failure> {
+    let wrong = |msg: &str| Failure::new(Fault::Failed, msg);
+    let file = TextFile::read(call).await?;
+    let sought = Sought::of(call)?;
+    if call.text("state") == Some("absent") {
+        let line = call.text("line");
+        if matches!(sought, Sought::Nothing) && line.is_none() {
+            return Err(wrong("one of line, search_string, or regexp is required with state=absent"));
+        }
+        return without(call, file, &sought, line.unwrap_or_default()).await;
+    }
+    let backrefs = call.flag("backrefs");
+    if backrefs && !matches!(sought, Sought::Pattern(_)) {
+        return Err(wrong("regexp is required with backrefs=true"));
+    }
+    let line = call.text("line").ok_or_else(|| wrong("line is required with state=present"))?;
+    if !file.exists() && !call.flag("create") {
+        return Err(file.missing("Destination"));
+    }
+    let place = Place::of(call)?;
+    let desired = DesiredLine { line, sought, place, backrefs, first: call.flag("firstmatch") };
+    let mut all = lines(&file.text);
+    let msg = desired.fulfil(&mut all)?;
+    // An untouched file that is missing is not made.
+    if msg.is_empty() && !file.exists() {
+        return Ok(Outcome::default());
+    }
+    with_backup(file.write(call, all.concat(), msg, "backup").await)
 }
 
 /// Ansible names the backup in any case.
@@ -159,7 +165,8 @@ enum Place {
 impl Place {
     fn of(call: &Call<'_>) -> Result<Self, Failure> {
         let pattern = |text| Pattern::new(text, Flags::default());
-        Ok(match (call.text("insertbefore"), call.text("insertafter")) {
+        let given = |name| call.text(name).filter(|text| !text.is_empty());
+        Ok(match (given("insertbefore"), given("insertafter")) {
             (Some("BOF"), _) | (_, Some("BOF")) => Self::Start,
             (Some(text), _) => Self::Before(pattern(text)?),
             (None, None | Some("EOF")) => Self::End,
@@ -224,6 +231,10 @@ impl DesiredLine<'_> {
             (_, Some(at)) => at,
             (_, None) => all.len(),
         };
+        // With `firstmatch`, the search has ended before it could reach this line.
+        if matches!(self.place, Place::Behind(_)) && all.get(at).is_some_and(|next| bare(next) == self.line) {
+            return Ok("");
+        }
         if let Some(before) = at.checked_sub(1).and_then(|before| all.get_mut(before)) {
             *before = ended(before);
         }

@@ -3,9 +3,11 @@
 use serde_json::Value;
 
 use crate::contract::row::{Argument, Retry, Row, Shape, joined};
-use crate::playbook::patterns::{Flags, Pattern, Replacement};
+use crate::events::Fault;
+use crate::playbook::patterns::{Flags, Pattern, PatternError, Replacement};
 use crate::transport::BoxFuture;
 use crate::writing::editing::{SHARED, TextFile};
+use crate::writing::results::with_single_diff;
 use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `replace`.
@@ -34,9 +36,10 @@ struct Replace;
 impl Module for Replace {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
+            let replacement = Replacement::new(call.text("replace").unwrap_or_default()).map_err(unable)?;
             let file = TextFile::read(&call).await?;
             if !file.exists() {
-                return Err(file.missing(&call));
+                return Err(file.missing("Path"));
             }
             let within = match (call.text("after").unwrap_or_default(), call.text("before").unwrap_or_default()) {
                 ("", "") => None,
@@ -58,13 +61,18 @@ impl Module for Replace {
             let part = file.text.get(range.clone()).unwrap_or_default();
             let pattern =
                 Pattern::new(call.text("regexp").unwrap_or_default(), Flags { multi_line: true, ..Flags::default() })?;
-            let replacement = Replacement::new(call.text("replace").unwrap_or_default())?;
-            let (new, count) = pattern.replaced(part, &replacement)?;
+            let (new, count) = pattern.replaced(part, &replacement).map_err(unable)?;
             let mut text = file.text.clone();
             text.replace_range(range, &new);
-            file.write(&call, text, &format!("{count} replacements made"), "backup_file").await.map(with_code)
+            let mut outcome = file.write(&call, text, &format!("{count} replacements made"), "backup_file").await?;
+            outcome.result.shift_remove("diff");
+            Ok(with_code(with_single_diff(outcome)))
         })
     }
+}
+
+fn unable(error: PatternError) -> Failure {
+    Failure::new(Fault::Failed, format!("Unable to process replace due to error: {error}"))
 }
 
 fn with_code(mut outcome: Outcome) -> Outcome {

@@ -1,16 +1,17 @@
 //! `stat`: returns what is known about a path on a host.
 //!
-//! Differs from Ansible: times are exact to the nanosecond where the host's `stat` supports it; `lnk_source` is missing for a link without a target;
+//! Differs from Ansible: times are exact to the nanosecond where the host's `stat` supports it;
 //! if the checksum can't be computed (no permission), only the checksum is missing.
 
-use serde_json::{Map, Number, Value};
+use serde_json::{Map, Number, Value, json};
 
 use crate::events::Fault;
 use crate::transport::BoxFuture;
 
 use crate::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::writing::attributes::{check_written, needed_path};
+use crate::writing::attributes::{check_written, remote_path};
 use crate::writing::deliver::failed;
+use crate::writing::labels::context_of;
 use crate::{Call, Failure, Module, Outcome};
 
 /// Reads everything in one call, and prints it at once, since each piece would travel in a packet of its own; each part ends with NUL. Uses GNU stat, and
@@ -25,7 +26,7 @@ esac
 is=$(stat $follow --printf '%f %u %g %s %.9X %.9Y %.9Z %i %d %h %b %o %t %T\n%U\n%G' -- "$p") || exit 1
 may=; [ ! -r "$p" ] || may=r; [ ! -w "$p" ] || may=${may}w; [ ! -x "$p" ] || may=${may}x
 text= target=
-if [ -z "$follow" ] && [ -L "$p" ]; then text=$(readlink -n -- "$p"); target=$(readlink -n -e -- "$p"); sum=; fi
+if [ -z "$follow" ] && [ -L "$p" ]; then text=$(readlink -n -- "$p"); target=$(readlink -n -m -- "$p"); sum=; fi
 [ -n "$sum" ] && [ -f "$p" ] && sum=$("$sum" < "$p" 2>/dev/null) || sum=
 [ -z "$mime" ] || mime=$(command -v file >/dev/null && file -b $follow --mime -- "$p" 2>/dev/null)
 [ -z "$attributes" ] || attributes=$(command -v lsattr >/dev/null && lsattr -vd -- "$p" 2>/dev/null)
@@ -51,6 +52,7 @@ pub const ROW: Row = Row {
         Argument::new("get_attributes", Shape::Bool, "return the attributes that `lsattr` reports")
             .aliases(&["attr", "attributes"])
             .default("yes"),
+        Argument::new("get_selinux_context", Shape::Bool, "return the parts of the SELinux context").default("no"),
     ],
     returns: &[("stat", "a mapping with `exists` and, if true, mode, size, times, owner, type, checksum and more")],
     check: CheckMode::Runs,
@@ -79,7 +81,10 @@ struct StatModule;
 impl Module for StatModule {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let path = needed_path(&call, "path")?;
+            let Some(path) = remote_path(&call, "path")? else {
+                let result = Map::from_iter([("stat".to_owned(), json!({ "exists": false }))]);
+                return Ok(Outcome { result, ..Outcome::default() });
+            };
             let algorithm = call.text("checksum_algorithm").unwrap_or("sha1");
             let program = format!("{algorithm}sum");
             let given = |name: &str, value: &'static str| if call.flag(name) { value } else { "" };
@@ -98,7 +103,12 @@ impl Module for StatModule {
                 read.ok_or_else(|| Failure::on(Fault::Failed, call.host, format!("stat {path}: unexpected output")))?
             };
             if stat.len() > 1 {
-                stat.insert("path".to_owned(), Value::from(path.as_str()));
+                stat.insert("path".to_owned(), Value::from(call.text("path")));
+                if call.flag("get_selinux_context") {
+                    let context = context_of(&call, &path).await?;
+                    let parts = context.map_or(json!([null, null, null]), |context| context.splitn(4, ':').collect());
+                    stat.insert("selinux_context".to_owned(), parts);
+                }
             }
             let result = Map::from_iter([("stat".to_owned(), Value::Object(stat))]);
             Ok(Outcome { result, ..Outcome::default() })
@@ -161,6 +171,7 @@ impl Printed {
         {
             put(name, Value::from(self.number(at)?));
         }
+        put("disk_usage_bytes", Value::from(self.number(10)?.saturating_mul(512)));
         put("block_size", Value::from(self.number(11)?));
         let major = self.numbers.get(12)?;
         let minor = self.numbers.get(13)?;

@@ -272,12 +272,12 @@ async fn set_attributes(
     let Some(change) = &call.change else { return Ok(false) };
     let mode = match &wanted.mode {
         Some(Mode::Bits(bits)) => format!("{bits:04o}"),
-        Some(Mode::Symbolic(text)) => text.clone(),
+        Some(Mode::Symbolic { text, .. }) => text.clone(),
         Some(Mode::Preserve) | None => String::new(),
     };
     let owner = wanted.owner.clone().unwrap_or_default();
     let owner = wanted.group.as_ref().map_or_else(|| owner.clone(), |group| format!("{owner}:{group}"));
-    if mode.is_empty() && owner.is_empty() {
+    if mode.is_empty() && owner.is_empty() && wanted.labels.is_empty() {
         return Ok(false);
     }
     let tops = names.iter().filter_map(|name| name.split_once('/')).map(|(top, _)| top.to_owned());
@@ -287,5 +287,9 @@ async fn set_attributes(
     let stdin: String = all.iter().map(|name| format!("./{name}\0")).collect();
     let options = RunOptions { stdin: Some(stdin.into_bytes()), chdir: Some(dest.clone()), ..RunOptions::default() };
     let ran = change.script_with(&format!("set attributes in {dest}"), ATTRIBUTES, &[&mode, &owner], options).await?;
-    if ran.success() { Ok(!ran.stdout.is_empty()) } else { Err(failed(call, dest, &ran.words())) }
+    if !ran.success() {
+        return Err(failed(call, dest, &ran.words()));
+    }
+    let paths: Vec<String> = all.iter().map(|name| dest.join(name).to_string()).collect();
+    Ok(wanted.labels.settle(call, &paths, &mut Vec::new()).await? || !ran.stdout.is_empty())
 }

@@ -1,8 +1,4 @@
 //! Mode, owner and group, as the file modules accept and return them.
-//!
-//! Differs from Ansible: a symbolic mode must name its users (`u=rw,g=r`, never `+x`), since its meaning would
-//! otherwise depend on the umask of an invisible shell; for a new file it starts from 0644, for a new folder from 0755.
-//! `attributes` (chattr) and SELinux contexts are not supported.
 
 use serde_json::{Map, Value};
 
@@ -12,6 +8,8 @@ use crate::remote::{Attributes, RemotePath, Stat};
 
 use crate::contract::arguments::is_template;
 use crate::contract::row::{Argument, Shape, joined};
+use crate::writing::labels::Labels;
+use crate::writing::results::warn_once;
 use crate::{Call, Failure};
 
 pub(crate) const MODE: Argument =
@@ -19,21 +17,22 @@ pub(crate) const MODE: Argument =
 pub(crate) const OWNER: Argument = Argument::new("owner", Shape::Text, "the owner's name or UID");
 pub(crate) const GROUP: Argument = Argument::new("group", Shape::Text, "the group's name or GID");
 
-const SELINUX: &str = "quorate does not set SELinux contexts; use `command` with chcon";
+/// The umask that is assumed until the host is asked for its own.
+const USUAL_UMASK: u32 = 0o022;
 
-/// Ansible's arguments for the attributes of files; quorate refuses those that it cannot honour.
+/// Clears the setuid and setgid bits of a folder too, which chmod does only for a mode with five digits.
+const EXACT_MODE: &str = r#"exec chmod -- "0$2" "$1""#;
+
+/// Ansible's arguments for the attributes of files.
 pub(crate) const FILE: [Argument; 9] = joined::<9>(
     &[MODE, OWNER, GROUP],
     &[
-        Argument::new("attributes", Shape::Text, "the flags that chattr sets")
-            .aliases(&["attr"])
-            .refused("quorate does not set these flags; use `command` with chattr"),
-        Argument::new("selevel", Shape::Text, "the level of the SELinux context").refused(SELINUX),
-        Argument::new("serole", Shape::Text, "the role of the SELinux context").refused(SELINUX),
-        Argument::new("setype", Shape::Text, "the type of the SELinux context").refused(SELINUX),
-        Argument::new("seuser", Shape::Text, "the user of the SELinux context").refused(SELINUX),
-        Argument::new("unsafe_writes", Shape::Bool, "has no effect: a file is replaced as a whole, or the task fails")
-            .default("no"),
+        Argument::new("attributes", Shape::Text, "the flags that chattr sets, such as +i").aliases(&["attr"]),
+        Argument::new("selevel", Shape::Text, "the level of the SELinux context; `_default` for that of the policy"),
+        Argument::new("serole", Shape::Text, "the role of the SELinux context; `_default` for that of the policy"),
+        Argument::new("setype", Shape::Text, "the type of the SELinux context; `_default` for that of the policy"),
+        Argument::new("seuser", Shape::Text, "the user of the SELinux context; `_default` for that of the policy"),
+        Argument::new("unsafe_writes", Shape::Bool, "overwrite a file in place if it cannot be replaced as a whole"),
     ],
 );
 
@@ -43,6 +42,7 @@ pub(crate) struct Wanted {
     pub(crate) mode: Option<Mode>,
     pub(crate) owner: Option<String>,
     pub(crate) group: Option<String>,
+    pub(crate) labels: Labels,
 }
 
 /// The permission bits that a task asks for.
@@ -50,8 +50,13 @@ pub(crate) struct Wanted {
 pub(crate) enum Mode {
     /// Exactly these bits.
     Bits(u32),
-    /// Changes to the current bits, as chmod makes them; checked to be valid, and each clause names its users.
-    Symbolic(String),
+    /// Changes to the current bits, as chmod makes them.
+    Symbolic {
+        /// The clauses, which are valid.
+        text: String,
+        /// The bits that a new file does not get, and that a clause without users does not set.
+        umask: u32,
+    },
     /// The bits of the source.
     Preserve,
 }
@@ -64,9 +69,9 @@ pub(crate) enum Sort {
 }
 
 impl Sort {
-    /// The bits of a new file or folder under the usual umask of 022.
+    /// The bits of a new file or folder, before the umask is applied.
     fn fresh(self) -> u32 {
-        if self == Self::File { 0o644 } else { 0o755 }
+        if self == Self::File { 0o666 } else { 0o777 }
     }
 }
 
@@ -81,17 +86,13 @@ impl Mode {
                 bits.filter(|bits| *bits <= 0o7777).map(Self::Bits).ok_or_else(wrong)
             }
             Value::String(text) if text == "preserve" => Ok(Self::Preserve),
-            Value::String(text) if !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit()) => {
-                let bits = u32::from_str_radix(text, 8).ok();
+            Value::String(text) if text.trim_start().starts_with(|c: char| c.is_ascii_digit()) => {
+                let bits = u32::from_str_radix(text.trim().trim_start_matches("0o"), 8).ok();
                 bits.filter(|bits| *bits <= 0o7777).map(Self::Bits).ok_or_else(wrong)
             }
-            // chmod(1) would apply the umask on the host, which may differ for each login.
-            Value::String(text) if text.starts_with(['+', '-', '=']) => {
-                Err(format!("mode `{text}` does not name its users; write `a{text}` for all users"))
-            }
             Value::String(text) => {
-                applied(text, 0, Sort::File).ok_or_else(wrong)?;
-                Ok(Self::Symbolic(text.clone()))
+                applied(text, 0, Sort::File, USUAL_UMASK).ok_or_else(wrong)?;
+                Ok(Self::Symbolic { text: text.clone(), umask: USUAL_UMASK })
             }
             _ => Err(wrong()),
         }
@@ -101,16 +102,16 @@ impl Mode {
     pub(crate) fn bits(&self, now: Option<u32>, sort: Sort, source: Option<u32>) -> Option<u32> {
         match self {
             Self::Bits(bits) => Some(*bits),
-            Self::Symbolic(text) => applied(text, now.unwrap_or_else(|| sort.fresh()), sort),
+            Self::Symbolic { text, umask } => applied(text, now.unwrap_or(sort.fresh() & !umask), sort, *umask),
             Self::Preserve => source,
         }
     }
 }
 
-/// Applies a symbolic mode to `bits`, as chmod(1) does; returns nothing if it is invalid or does not name its users.
-fn applied(text: &str, bits: u32, sort: Sort) -> Option<u32> {
+/// Applies a symbolic mode to `bits`, as Ansible does; returns nothing if it is invalid.
+fn applied(text: &str, bits: u32, sort: Sort, umask: u32) -> Option<u32> {
     text.split(',').try_fold(bits, |bits, clause| {
-        let at = clause.find(['=', '+', '-']).filter(|at| *at > 0)?;
+        let at = clause.find(['=', '+', '-'])?;
         let (who, mut rest) = clause.split_at_checked(at)?;
         if !who.chars().all(|c| "ugoa".contains(c)) {
             return None;
@@ -120,7 +121,8 @@ fn applied(text: &str, bits: u32, sort: Sort) -> Option<u32> {
             let after = rest.get(1..)?;
             let end = after.find(['=', '+', '-']).unwrap_or(after.len());
             let (rights, further) = after.split_at_checked(end)?;
-            let (value, mask) = rights_of(rights, who, bits, sort)?;
+            let (value, mask) = rights_of(rights, if who.is_empty() { "a" } else { who }, bits, sort)?;
+            let value = if who.is_empty() { value & !umask } else { value };
             bits = match operator {
                 '=' => (bits & !mask) | value,
                 '+' => bits | value,
@@ -142,12 +144,11 @@ fn rights_of(rights: &str, who: &str, bits: u32, sort: Sort) -> Option<(u32, u32
     };
     let mut value = 0;
     let mut mask = 0;
-    for (letter, shift, special) in [('u', 6, 0o4000), ('g', 3, 0o2000), ('o', 0, 0)] {
+    for (letter, shift, special) in [('u', 6, 0o4000), ('g', 3, 0o2000), ('o', 0, 0o1000)] {
         if !who.contains(letter) && !who.contains('a') {
             continue;
         }
-        // GNU chmod leaves a folder's setuid and setgid alone unless they are named (chmod(1)).
-        mask |= (7 << shift) | if sort == Sort::File { special } else { 0 };
+        mask |= (7 << shift) | special;
         if let Some(copied) = copied {
             value |= copied << shift;
             continue;
@@ -159,8 +160,8 @@ fn rights_of(rights: &str, who: &str, bits: u32, sort: Sort) -> Option<(u32, u32
                 'x' => 1 << shift,
                 'X' if sort == Sort::Folder || bits & 0o111 != 0 => 1 << shift,
                 'X' => 0,
-                's' => special,
-                't' => 0o1000,
+                's' => special & 0o6000,
+                't' => special & 0o1000,
                 _ => return None,
             };
         }
@@ -176,12 +177,36 @@ impl Wanted {
 
     /// Like `of`, but reads the mode from the argument `name` (`directory_mode`).
     pub(crate) fn with_mode(call: &Call<'_>, name: &str) -> Result<Self, Failure> {
-        let mode = call.args.get(name).map(Mode::from_value).transpose();
+        if let Some(NodeValue::Int(_, text)) = call.written.get(name).map(|node| &node.value)
+            && !text.starts_with('0')
+            && text.bytes().all(|digit| (b'0'..=b'7').contains(&digit))
+        {
+            warn_once(
+                call,
+                name,
+                &format!("{name}: {text} is a decimal number, but a mode is octal; write '0{text}', in quotes"),
+            )?;
+        }
+        let mode = call.args.get(name).filter(|mode| *mode != "").map(Mode::from_value).transpose();
+        let given = |name: &str| call.text(name).filter(|text| !text.is_empty()).map(ToOwned::to_owned);
         Ok(Self {
             mode: mode.map_err(|why| Failure::new(Fault::Failed, why))?,
-            owner: call.text("owner").map(ToOwned::to_owned),
-            group: call.text("group").map(ToOwned::to_owned),
+            owner: given("owner"),
+            group: given("group"),
+            labels: Labels::of(call),
         })
+    }
+
+    /// Returns the attributes with the host's own umask, which is asked for only if the mode depends on it.
+    pub(crate) async fn with_umask(&self, call: &Call<'_>) -> Result<Self, Failure> {
+        let mut wanted = self.clone();
+        if let Some(Mode::Symbolic { text, umask }) = &mut wanted.mode
+            && applied(text, 0o666, Sort::File, 0) != applied(text, 0, Sort::File, 0o777)
+        {
+            let ran = call.probe.script("read the umask", "umask", &[], None).await?;
+            *umask = u32::from_str_radix(String::from_utf8_lossy(&ran.stdout).trim(), 8).unwrap_or(USUAL_UMASK);
+        }
+        Ok(wanted)
     }
 
     /// Returns the attributes for a file that now has those in `now` (none: a new file) and is copied from one with the
@@ -195,7 +220,7 @@ impl Wanted {
     }
 }
 
-/// Sets the attributes of `path` where they differ; returns whether anything was (in a check run: would be) changed.
+/// Sets mode, owner and group of `path` where they differ; returns whether anything was (in a check run: would be) changed.
 pub(crate) async fn settle(
     call: &Call<'_>,
     path: &RemotePath,
@@ -215,6 +240,14 @@ pub(crate) async fn settle(
     }
     if let Some(change) = &call.change {
         change.set_attributes(path, want, false).await?;
+        if let Some(mode) = mode.filter(|mode| now.kind == "directory" && now.mode & !mode & 0o6000 != 0) {
+            let ran = change
+                .script(&format!("chmod {path}"), EXACT_MODE, &[path.as_str(), &format!("{mode:04o}")], None)
+                .await?;
+            if !ran.success() {
+                return Err(Failure::on(Fault::Failed, call.host, format!("chmod {path}: {}", ran.words())));
+            }
+        }
     }
     if call.diff {
         diff.push(Diff { path: path.to_string(), before: lines(now, want, false), after: lines(now, want, true) });
@@ -240,7 +273,7 @@ fn lines(now: &Stat, want: &Attributes, after: bool) -> String {
 /// Adds the return values that all file modules share.
 pub(crate) fn describe(stat: &Stat, result: &mut Map<String, Value>) {
     let known = |name: &str, id: u32| if name.is_empty() { Value::from(id.to_string()) } else { Value::from(name) };
-    result.insert("mode".to_owned(), Value::from(format!("{:04o}", stat.mode)));
+    result.insert("mode".to_owned(), Value::from(format!("0{:03o}", stat.mode)));
     result.insert("owner".to_owned(), known(&stat.owner, stat.uid));
     result.insert("group".to_owned(), known(&stat.group, stat.gid));
     result.insert("uid".to_owned(), Value::from(stat.uid));
@@ -250,18 +283,16 @@ pub(crate) fn describe(stat: &Stat, result: &mut Map<String, Value>) {
     result.insert("state".to_owned(), Value::from(state));
 }
 
-/// Reads an argument as a path on the host.
+/// Reads an argument as a path on the host; an empty one counts as missing.
 pub(crate) fn remote_path(call: &Call<'_>, name: &str) -> Result<Option<RemotePath>, Failure> {
-    let Some(text) = call.text(name) else { return Ok(None) };
+    let Some(text) = call.text(name).filter(|text| !text.is_empty()) else { return Ok(None) };
     let path = RemotePath::from_absolute(text);
-    path.map(Some).ok_or_else(|| {
-        Failure::new(Fault::Failed, format!("`{name}` must be an absolute path without `..`, not `{text}`"))
-    })
+    path.map(Some).ok_or_else(|| Failure::new(Fault::Failed, format!("`{name}` must be a path, not {text:?}")))
 }
 
 /// Like `remote_path`, but the argument is required.
 pub(crate) fn needed_path(call: &Call<'_>, name: &str) -> Result<RemotePath, Failure> {
-    remote_path(call, name)?.ok_or_else(|| Failure::new(Fault::Failed, format!("`{name}` is missing")))
+    remote_path(call, name)?.ok_or_else(|| Failure::new(Fault::Failed, format!("`{name}` is missing or empty")))
 }
 
 /// Checks before the run the modes of a task and the arguments in `names`, which are paths on the host.
@@ -270,11 +301,7 @@ pub(crate) fn check_written(args: &Node, names: &[&str]) -> Vec<Problem> {
     for name in ["mode", "directory_mode"] {
         let Some(node) = args.get(name) else { continue };
         match &node.value {
-            NodeValue::Int(_, text) if !text.starts_with('0') => {
-                let what = format!("{name}: {text} is a decimal number, but a mode is octal");
-                problems.push(Problem::new(&node.place, what).help(format!("write '0{text}', in quotes")));
-            }
-            NodeValue::String(text, _) if is_template(text) => {}
+            NodeValue::String(text, _) if text.is_empty() || is_template(text) => {}
             NodeValue::Null => {}
             _ => problems.extend(Mode::from_value(&node.to_json()).err().map(|why| Problem::new(&node.place, why))),
         }

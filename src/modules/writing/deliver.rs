@@ -3,14 +3,18 @@
 use std::path::{Path, PathBuf};
 
 pub(crate) use base16ct::lower::encode_string as hex;
-use serde_json::{Map, Value};
+use md5::Md5;
+use serde_json::{Map, Value, json};
 use sha1::{Digest, Sha1};
 use zeroize::Zeroizing;
 
 use crate::events::{Diff, Fault};
-use crate::remote::{Attributes, Change, RemotePath, RunOptions, Stat};
+use crate::inventory::truth;
+use crate::remote::{Attributes, Change, Ran, RemoteError, RemotePath, RunOptions, Stat};
 
 use crate::writing::attributes::{Sort, Wanted, describe, settle};
+use crate::writing::labels;
+use crate::writing::results::{registered, worded};
 use crate::{Call, Failure};
 
 /// Ansible's limit for the contents of a diff (`MAX_FILE_SIZE_FOR_DIFF`, config/base.yml of ansible-core 2.21, bytes).
@@ -42,6 +46,14 @@ const KEEP: &str = r#"
 [ ! -e "$2" ] || { echo "exists: $2" >&2; exit 1; }
 cp -p -- "$1" "$2" && sync -- "$2" "${2%/*}/"
 "#;
+
+/// Writes the contents of `$1` into the file `$2` itself.
+const OVERWRITE: &str = r#"cat -- "$1" > "$2" && sync -- "$2""#;
+/// Prints the variable with which a host or a task allows that for all files.
+const UNSAFE_WRITES: &str = r#"printf %s "${ANSIBLE_UNSAFE_WRITES-}""#;
+/// The errors after which a file may still be writable in place. A full disk is not one of them: it would leave half a file.
+const CANNOT_REPLACE: [&str; 4] =
+    ["Device or resource busy", "Operation not permitted", "Permission denied", "Read-only file system"];
 
 /// The contents that a file is to have.
 pub(crate) enum Content {
@@ -78,6 +90,13 @@ pub(crate) struct Delivery<'a> {
     pub(crate) replace: bool,
     /// The `src` in the result.
     pub(crate) shown_source: Option<String>,
+}
+
+impl Delivery<'_> {
+    /// Whether this is the one file of a task like `copy`, whose result has the file's MD5 and its differences.
+    fn is_single(&self, call: &Call<'_>) -> bool {
+        self.shown_source.is_some() || call.args.contains_key("content")
+    }
 }
 
 /// The result of a delivery.
@@ -121,12 +140,26 @@ impl LocalFile {
 }
 
 impl Content {
-    async fn sha1(&self, call: &Call<'_>) -> Result<String, Failure> {
+    /// The SHA-1 in hex, which is Ansible's `checksum`.
+    pub(crate) async fn sha1(&self, call: &Call<'_>) -> Result<String, Failure> {
         Ok(match self {
             Self::Bytes(bytes) => hex(&Sha1::digest(bytes)),
             Self::Decrypted { bytes, .. } => hex(&Sha1::digest(bytes.as_slice())),
             Self::Local(file) => file.sha1.clone(),
             Self::Remote(path, _) => call.probe.sha1(path).await?,
+        })
+    }
+
+    /// The MD5 in hex, which Ansible returns; nothing if the host's rules forbid that algorithm. quorate trusts nothing because of it.
+    async fn md5(&self, call: &Call<'_>) -> Result<Option<String>, Failure> {
+        Ok(match self {
+            Self::Bytes(bytes) => Some(hex(&Md5::digest(bytes))),
+            Self::Decrypted { bytes, .. } => Some(hex(&Md5::digest(bytes.as_slice()))),
+            Self::Local(file) => local_md5(&file.path).await,
+            Self::Remote(path, _) => {
+                let ran = call.probe.script("md5sum", r#"exec md5sum < "$1""#, &[path.as_str()], None).await?;
+                String::from_utf8_lossy(&ran.stdout).split_whitespace().next().map(ToOwned::to_owned)
+            }
         })
     }
 
@@ -194,6 +227,22 @@ impl Content {
     }
 }
 
+/// Returns the MD5 of a local file in hex; nothing if it cannot be read.
+pub(crate) async fn local_md5(path: &Path) -> Option<String> {
+    let mut file = std::fs::File::open(path).ok()?;
+    let summed = tokio::task::spawn_blocking(move || {
+        let mut sum = Md5::new();
+        let mut chunk = vec![0; 64 * 1024];
+        loop {
+            let read = std::io::Read::read(&mut file, &mut chunk).ok()?;
+            let Some(bytes) = chunk.get(..read).filter(|bytes| !bytes.is_empty()) else { break };
+            sum.update(bytes);
+        }
+        Some(hex(&sum.finalize()))
+    });
+    summed.await.ok().flatten()
+}
+
 /// Returns what is at a path itself, and the kind of what it leads to, if it is a link.
 pub(crate) async fn look(call: &Call<'_>, path: &RemotePath) -> Result<(Option<Stat>, Option<&'static str>), Failure> {
     let own = call.probe.stat(path, false).await?;
@@ -235,8 +284,15 @@ pub(crate) async fn deliver_over(
             return Ok(Delivered { changed: false, result });
         }
     }
-    let Delivered { changed, result: more } = exchange(call, order, there, diff).await?;
+    let earlier = diff.len();
+    let Delivered { changed, result: more } = exchanged(call, &order, there, diff).await?;
     result.extend(more);
+    if changed && call.change.is_some() && order.is_single(call) {
+        result.insert("md5sum".to_owned(), Value::from(order.content.md5(call).await?));
+    }
+    if call.diff && order.is_single(call) {
+        result.insert("diff".to_owned(), diff.iter().skip(earlier).map(registered).collect());
+    }
     Ok(Delivered { changed, result })
 }
 
@@ -247,20 +303,33 @@ pub(crate) async fn exchange(
     there: Option<Stat>,
     diff: &mut Vec<Diff>,
 ) -> Result<Delivered, Failure> {
+    exchanged(call, &order, there, diff).await
+}
+
+async fn exchanged(
+    call: &Call<'_>,
+    order: &Delivery<'_>,
+    there: Option<Stat>,
+    diff: &mut Vec<Diff>,
+) -> Result<Delivered, Failure> {
     let mut result = Map::new();
     let sum = order.content.sha1(call).await?;
     result.insert("checksum".to_owned(), Value::from(sum.as_str()));
     let file = there.as_ref().filter(|stat| stat.kind == "file");
-    let attributes = order.wanted.for_file(file, Sort::File, order.content.mode());
+    let wanted = order.wanted.with_umask(call).await?;
+    let attributes = wanted.for_file(file, Sort::File, order.content.mode());
     let same = match file {
         Some(stat) => stat.size == order.content.size() && call.probe.sha1(&order.dest).await? == sum,
         None => false,
     };
     let mut placed = None;
     let changed = match file.filter(|_| same) {
-        Some(stat) => settle(call, &order.dest, stat, &attributes, diff).await?,
+        Some(stat) => {
+            let settled = settle(call, &order.dest, stat, &attributes, diff).await?;
+            wanted.labels.settle(call, &[order.dest.to_string()], diff).await? || settled
+        }
         None => {
-            placed = place(call, &order, file, &attributes, &mut result, diff).await?;
+            placed = place(call, order, file, &attributes, &mut result, diff).await?;
             true
         }
     };
@@ -270,7 +339,10 @@ pub(crate) async fn exchange(
         _ => there.filter(|_| same),
     };
     match after {
-        Some(stat) => describe(&stat, &mut result),
+        Some(stat) => {
+            describe(&stat, &mut result);
+            labels::describe(call, &order.dest, &mut result).await?;
+        }
         None => {
             result.insert("state".to_owned(), Value::from("file"));
             result.insert("size".to_owned(), Value::from(order.content.size()));
@@ -292,14 +364,84 @@ async fn place(
         diff.extend(contents(call, order, there).await?);
     }
     let Some(change) = &call.change else { return Ok(None) };
-    if let Some(command) = call.text("validate") {
-        validate(call, change, command, &order.content).await?;
+    if let Some(command) = call.text("validate").filter(|command| !command.is_empty()) {
+        validate(call, change, command, order, attributes).await?;
     }
     if call.flag("backup") && there.is_some() {
         let kept = backup(call, change, &order.dest).await?;
         result.insert("backup_file".to_owned(), Value::from(kept.as_str()));
     }
-    order.content.put(change, &order.dest, attributes).await
+    let labels = order.wanted.labels.for_new_contents(call, &order.dest, there.is_some()).await?;
+    let placed = match order.content.put(change, &order.dest, attributes).await {
+        Err(failure) if there.is_some() && may_overwrite(call, &failure).await? => {
+            overwrite(call, change, order, attributes).await?;
+            None
+        }
+        Err(failure) if failure.msg.contains("no such folder: ") => {
+            let msg = format!("Destination directory {} does not exist", order.dest.parent());
+            return Err(worded(msg, json!({ "dest": order.dest.as_str() })));
+        }
+        placed => placed?,
+    };
+    labels.settle(call, &[order.dest.to_string()], &mut Vec::new()).await?;
+    Ok(placed)
+}
+
+/// Whether a file that could not be replaced is to be written in place.
+async fn may_overwrite(call: &Call<'_>, failure: &Failure) -> Result<bool, Failure> {
+    if failure.fault != Fault::Failed || !CANNOT_REPLACE.iter().any(|why| failure.msg.contains(why)) {
+        return Ok(false);
+    }
+    if call.args.contains_key("unsafe_writes") {
+        return Ok(call.flag("unsafe_writes"));
+    }
+    let ran = call.probe.script("read a variable", UNSAFE_WRITES, &[], None).await?;
+    Ok(truth(&String::from_utf8_lossy(&ran.stdout)) == Some(true))
+}
+
+/// Writes into the file itself, once the new contents are complete on the host. Readers may see half of them.
+async fn overwrite(
+    call: &Call<'_>,
+    change: &Change,
+    order: &Delivery<'_>,
+    attributes: &Attributes,
+) -> Result<(), Failure> {
+    let dest = &order.dest;
+    let ran = with_draft(change, order, 0o600, |draft| async move {
+        change.script(&format!("overwrite {dest}"), OVERWRITE, &[draft.as_str(), dest.as_str()], None).await
+    });
+    let ran = ran.await?;
+    if !ran.success() {
+        return Err(failed(call, dest, &ran.words()));
+    }
+    if *attributes != Attributes::default() && call.probe.differs(dest, attributes, false).await? {
+        change.set_attributes(dest, attributes, false).await?;
+    }
+    Ok(())
+}
+
+/// Puts the new contents into a folder that only we can enter, runs a command with their path, and removes the folder. The file has the extension of its
+/// destination, since some programs need that.
+async fn with_draft<F: Future<Output = Result<Ran, RemoteError>>>(
+    change: &Change,
+    order: &Delivery<'_>,
+    mode: u32,
+    command: impl FnOnce(RemotePath) -> F,
+) -> Result<Ran, Failure> {
+    let folder = RemotePath::root().join("tmp").join(&format!("quorate-validate-{}", ulid::Ulid::generate()));
+    change.mkdir(&folder, &Attributes { mode: Some(0o700), ..Attributes::default() }, false).await?;
+    let extension = order.dest.name().rsplit_once('.').filter(|(stem, _)| !stem.is_empty());
+    let draft = folder.join(&extension.map_or_else(|| "new".to_owned(), |(_, extension)| format!("new.{extension}")));
+    let ran = match order.content.put(change, &draft, &Attributes { mode: Some(mode), ..Attributes::default() }).await {
+        Ok(_) => command(draft).await.map_err(Failure::from),
+        Err(failure) => Err(failure),
+    };
+    let cleaned = change.remove(&folder, true).await;
+    let ran = ran?;
+    if ran.success() {
+        cleaned?;
+    }
+    Ok(ran)
 }
 
 /// Returns the contents before and after; nothing if either is binary or too large.
@@ -319,39 +461,35 @@ pub(crate) fn text_diff(path: &RemotePath, before: Vec<u8>, after: Vec<u8>) -> O
     Some(Diff { path: path.to_string(), before: text(before)?, after: text(after)? })
 }
 
-/// Runs the operator's command, with `%s` as the path of the new file, in a folder that only we can enter.
-async fn validate(call: &Call<'_>, change: &Change, command: &str, content: &Content) -> Result<(), Failure> {
-    let words = shlex::split(command).filter(|words| words.iter().any(|word| word.contains("%s")));
-    let Some(words) = words else {
-        return Err(Failure::new(Fault::Failed, format!("`validate` needs %s, and no unclosed quote: {command}")));
+/// Runs the operator's command, with `%s` as the path of the new file.
+async fn validate(
+    call: &Call<'_>,
+    change: &Change,
+    command: &str,
+    order: &Delivery<'_>,
+    attributes: &Attributes,
+) -> Result<(), Failure> {
+    if !command.contains("%s") {
+        return Err(Failure::new(Fault::Failed, format!("validate must contain %s: {command}")));
+    }
+    let Some(words) = shlex::split(command) else {
+        return Err(Failure::new(Fault::Failed, format!("Invalid command syntax: unclosed quote in `{command}`")));
     };
-    let folder = RemotePath::root().join("tmp").join(&format!("quorate-validate-{}", ulid::Ulid::generate()));
-    let only_we = Attributes { mode: Some(0o700), ..Attributes::default() };
-    change.mkdir(&folder, &only_we, false).await?;
-    let file = folder.join("new");
-    let words: Vec<String> = words.iter().map(|word| word.replace("%s", file.as_str())).collect();
-    let only_us = Attributes { mode: Some(0o600), ..Attributes::default() };
-    let mut ran = content.put(change, &file, &only_us).await.map(|_| None);
-    if ran.is_ok() {
-        ran = change
-            .run(&words, RunOptions { alone: true, ..RunOptions::default() })
-            .await
-            .map(Some)
-            .map_err(Failure::from);
+    let ran = with_draft(change, order, attributes.mode.unwrap_or(0o600), |draft| async move {
+        let words: Vec<String> = words.iter().map(|word| word.replace("%s", draft.as_str())).collect();
+        change.run(&words, RunOptions { alone: true, ..RunOptions::default() }).await
+    });
+    let ran = ran.await?;
+    if ran.success() {
+        return Ok(());
     }
-    let cleaned = change.remove(&folder, true).await;
-    match ran?.filter(|ran| !ran.success()) {
-        Some(ran) => {
-            let mut result = Map::new();
-            result.insert("exit_status".to_owned(), Value::from(ran.rc));
-            let text = |bytes: &[u8]| Value::from(String::from_utf8_lossy(bytes).into_owned());
-            result.insert("stdout".to_owned(), text(&ran.stdout));
-            result.insert("stderr".to_owned(), text(&ran.stderr));
-            let what = format!("failed to validate: {}\nnothing was changed", ran.words());
-            Err(Failure::on(Fault::Failed, call.host, what).with(result))
-        }
-        None => Ok(cleaned.map(drop)?),
-    }
+    let mut result = Map::new();
+    result.insert("exit_status".to_owned(), Value::from(ran.rc));
+    let text = |bytes: &[u8]| Value::from(String::from_utf8_lossy(bytes).into_owned());
+    result.insert("stdout".to_owned(), text(&ran.stdout));
+    result.insert("stderr".to_owned(), text(&ran.stderr));
+    let what = format!("failed to validate: {}\nnothing was changed", ran.words());
+    Err(Failure::on(Fault::Failed, call.host, what).with(result))
 }
 
 /// Keeps a copy of the file under Ansible's name for a backup, which has the time in it, and returns that name.

@@ -1,26 +1,31 @@
 //! Edits a text file of a host, for `lineinfile`, `blockinfile`, `replace` and `ini_file`.
 //!
-//! Differs from Ansible: only UTF-8, and the line ends of a file stay as they are.
+//! Differs from Ansible: the line ends of a file stay as they are.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::contract::row::{Argument, Shape, joined};
 use crate::events::{Diff, Fault};
 use crate::files::copy::{BACKUP, VALIDATE};
 use crate::playbook::patterns::PatternError;
-use crate::remote::{Attributes, RemotePath, Stat};
+use crate::remote::{Attributes, RemoteError, RemotePath, Stat};
 use crate::writing::attributes::{FILE, Sort, Wanted, needed_path};
 use crate::writing::deliver::{Content, Delivery, exchange, failed};
+use crate::writing::encoding::{decoded, encoded};
+use crate::writing::results::{registered, worded};
 use crate::{Call, Failure, Outcome};
 
 /// The maximum size of a file: files that people edit by lines are far smaller, and the whole file is held in memory.
 const LARGEST: usize = 32 << 20;
 
+const UTF_8: &str = "utf-8";
+
 /// The arguments that all editing modules share.
 pub(crate) const SHARED: [Argument; 13] = joined::<13>(
     &[
         Argument::new("path", Shape::Path, "the file on the host").aliases(&["dest", "destfile", "name"]).required(),
-        Argument::new("encoding", Shape::Text, "only UTF-8 is supported").default("utf-8"),
+        Argument::new("encoding", Shape::Text, "the encoding of the file; the host needs iconv for others than UTF-8")
+            .default(UTF_8),
         BACKUP,
         VALIDATE,
     ],
@@ -43,10 +48,6 @@ pub(crate) struct TextFile {
 impl TextFile {
     /// Reads the file that the task names.
     pub(crate) async fn read(call: &Call<'_>) -> Result<Self, Failure> {
-        let encoding = call.text("encoding").unwrap_or_default().to_ascii_lowercase();
-        if !matches!(encoding.as_str(), "" | "utf-8" | "utf8" | "utf_8" | "ascii" | "us-ascii") {
-            return Err(Failure::new(Fault::Failed, format!("encoding `{encoding}` is not supported; only UTF-8 is")));
-        }
         Self::at(call, needed_path(call, "path")?).await
     }
 
@@ -56,12 +57,12 @@ impl TextFile {
         let text = match &there {
             None => String::new(),
             Some(stat) if stat.kind == "directory" => {
-                return Err(with_code(failed(call, &path, "is a directory"), 256));
+                return Err(worded(format!("Path {path} is a directory !"), json!({ "rc": 256 })));
             }
             Some(_) => {
                 path = call.probe.canonical(&path).await?;
                 let bytes = call.probe.read(&path, LARGEST).await?;
-                String::from_utf8(bytes).map_err(|_| failed(call, &path, "is not UTF-8 text"))?
+                decoded(call, bytes, encoding(call)).await.map_err(|failure| about(call, &path, failure))?
             }
         };
         Ok(Self { path, there, text })
@@ -72,9 +73,9 @@ impl TextFile {
         self.there.is_some()
     }
 
-    /// Returns the failure of a task whose file is missing.
-    pub(crate) fn missing(&self, call: &Call<'_>) -> Failure {
-        with_code(failed(call, &self.path, "does not exist"), 257)
+    /// Returns the failure of a task whose file is missing. `noun` is the module's word for the file.
+    pub(crate) fn missing(&self, noun: &str) -> Failure {
+        worded(format!("{noun} {} does not exist !", self.path), json!({ "rc": 257 }))
     }
 
     /// Gives the file a new text and the attributes that the task asks for. `msg` says what is new in the text, and `backup` names the result with the
@@ -92,22 +93,36 @@ impl TextFile {
         // Of a file that a check run would make, nothing more is known.
         let others = (self.exists() || call.change.is_some()) && self.differs(call, &attributes).await?;
         if let Some(change) = call.change.as_ref().filter(|_| !self.exists()) {
-            change.mkdir(&self.path.parent(), &Attributes::default(), true).await?;
+            let folder = self.path.parent();
+            change.mkdir(&folder, &Attributes::default(), true).await.map_err(|error| match error {
+                RemoteError::Failed { detail, .. } => {
+                    Failure::new(Fault::Failed, format!("Error creating {folder} ({detail})"))
+                }
+                error => error.into(),
+            })?;
         }
-        let mut diff: Vec<Diff> = Vec::new();
-        let order = Delivery {
-            dest: self.path.clone(),
-            content: Content::Bytes(text.into_bytes()),
-            wanted: &wanted,
-            shown_source: None,
-            replace: true,
+        // A text that stays the same keeps its bytes, whatever the conversion would make of it.
+        let content = match &self.there {
+            Some(stat) if !edited && encoding(call) != UTF_8 => {
+                Content::Remote(self.path.clone(), Box::new(stat.clone()))
+            }
+            _ => Content::Bytes(
+                encoded(call, text, encoding(call)).await.map_err(|failure| about(call, &self.path, failure))?,
+            ),
         };
+        let mut diff: Vec<Diff> = Vec::new();
+        let order = Delivery { dest: self.path.clone(), content, wanted: &wanted, shown_source: None, replace: true };
         let mut delivered = exchange(call, order, self.there, &mut diff).await?;
         let mut told: Vec<&str> = if edited { vec![msg] } else { Vec::new() };
-        told.extend(others.then_some("ownership, perms or SE linux context changed"));
+        told.extend(
+            (others || (delivered.changed && !edited)).then_some("ownership, perms or SE linux context changed"),
+        );
         let mut result = Map::new();
         result.insert("msg".to_owned(), Value::from(told.join(" and ")));
         result.extend(delivered.result.shift_remove("backup_file").map(|path| (backup.to_owned(), path)));
+        if call.diff {
+            result.insert("diff".to_owned(), diff.iter().map(registered).collect());
+        }
         Ok(Outcome { changed: delivered.changed, result, diff, ..Outcome::default() })
     }
 
@@ -126,10 +141,13 @@ impl TextFile {
     }
 }
 
-/// Adds Ansible's exit code for a file that can't be edited.
-fn with_code(mut failure: Failure, code: i32) -> Failure {
-    failure.result.insert("rc".to_owned(), Value::from(code));
-    failure
+fn encoding<'c>(call: &'c Call<'_>) -> &'c str {
+    call.text("encoding").filter(|name| !name.is_empty()).unwrap_or(UTF_8)
+}
+
+/// Names the file in the failure of a conversion.
+fn about(call: &Call<'_>, path: &RemotePath, failure: Failure) -> Failure {
+    if failure.fault == Fault::Failed { failed(call, path, &failure.cause.what) } else { failure }
 }
 
 impl From<PatternError> for Failure {

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use crate::contract::row::{Argument, Row, RunsOn, Shape};
 use crate::events::Fault;
-use crate::remote::Probe;
+use crate::remote::{Probe, RemotePath};
 use crate::{Failure, Outcome};
 
 /// `$NAME`, `${NAME}`, and `~` or `~user` at the start of a word.
@@ -163,7 +163,8 @@ fn odd_paths(row: &Row, args: &Map<String, Value>) -> Vec<OddPath> {
         let Some(value) = args.get(argument.name) else { continue };
         let starts_in_working_folder = match (row.name, argument.name) {
             ("file", "src") => args.get("state").is_some_and(|state| state == "hard"),
-            ("mount", "src") | ("alternatives", _) => false,
+            // `fetch` names its local file after the path as it was given.
+            ("fetch" | "mount", "src") | ("alternatives", _) => false,
             (_, name) => FROM_WORKING_FOLDER.contains(&name),
         };
         let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
@@ -176,6 +177,13 @@ fn odd_paths(row: &Row, args: &Map<String, Value>) -> Vec<OddPath> {
         }
     }
     odd
+}
+
+/// Returns the absolute path for a text that may be relative.
+pub(crate) async fn absolute(probe: &Probe, text: &str) -> Result<RemotePath, Failure> {
+    let whole = if text.starts_with('/') { text.to_owned() } else { joined(&working_folder(probe).await?, text) };
+    let path = RemotePath::from_absolute(&without_dots(probe, vec![whole]).await?.concat());
+    path.ok_or_else(|| Failure::new(Fault::Failed, format!("{text:?} is not a path")))
 }
 
 /// Returns the folder in which commands start: the playbook's on this machine, and the login's on other hosts.
@@ -304,7 +312,7 @@ mod tests {
     use super::*;
     use crate::commands::shell;
     use crate::files::{copy, fetch, file, unarchive};
-    use crate::remote::{RemoteHost, RemotePath};
+    use crate::remote::RemoteHost;
     use crate::tests::Bench;
     use crate::transport::LocalSession;
 

@@ -61,7 +61,7 @@ async fn a_name_with_a_final_slash_is_a_folder() {
     bench.converges(&ROW, "{src: app.conf, dest: $D/old}").await;
     assert_eq!(bench.read("old/app.conf"), "a");
     let failure = bench.fails(&ROW, "{content: x, dest: $D/old}").await;
-    assert!(failure.msg.contains("folder"), "{}", failure.msg);
+    assert!(failure.msg.contains("a dir as dest"), "{}", failure.msg);
 }
 
 #[tokio::test]
@@ -127,7 +127,7 @@ async fn a_file_of_the_host_is_copied_there() {
     std::fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o750)).unwrap();
     bench.converges(&ROW, "{src: $D/a, dest: $D/b, remote_src: yes, mode: preserve}").await;
     assert_eq!((bench.read("b").as_str(), bench.mode("b")), ("1", 0o750));
-    assert!(bench.fails(&ROW, "{src: $D/none, dest: $D/c, remote_src: yes}").await.msg.contains("no such file"));
+    assert!(bench.fails(&ROW, "{src: $D/none, dest: $D/c, remote_src: yes}").await.msg.contains("not found"));
 }
 
 #[tokio::test]
@@ -145,6 +145,55 @@ async fn a_user_that_is_not_there_fails_in_a_check_run_too() {
     let bench = Bench::new().checking(true);
     bench.file("x", "1");
     bench.fails(&ROW, "{content: '1', dest: $D/x, owner: nobody-of-that-name}").await;
+}
+
+#[tokio::test]
+async fn links_in_a_folder_are_followed_if_they_can_be() {
+    let mut bench = Bench::new();
+    bench.file("files/tree/sub/a", "1");
+    for (name, target) in [("good", "sub/a"), ("dangling", "none"), ("sub/circle", "..")] {
+        std::os::unix::fs::symlink(target, bench.path("files/tree").join(name)).unwrap();
+    }
+    let links = |bench: &Bench, top: &str| {
+        ["good", "dangling", "sub/circle"].map(|name| bench.path(top).join(name).is_symlink())
+    };
+    bench.converges(&ROW, "{src: tree/, dest: $D/followed}").await;
+    assert_eq!(links(&bench, "followed"), [false, true, true]);
+    bench.converges(&ROW, "{src: tree/, dest: $D/kept, local_follow: no}").await;
+    assert_eq!(links(&bench, "kept"), [true; 3]);
+    bench.converges(&ROW, "{src: $D/files/tree, dest: $D/remote, remote_src: yes, owner: '1234'}").await;
+    assert_eq!(links(&bench, "remote/tree"), [true; 3]);
+    bench.file("files/tree/sub/a", "2");
+    bench.converges(&ROW, "{src: $D/files/tree/, dest: $D/remote/tree, remote_src: yes}").await;
+    assert_eq!(bench.read("remote/tree/good"), "2");
+    assert!(
+        bench.fails(&ROW, "{src: $D/remote, dest: $D/remote/tree, remote_src: yes}").await.msg.contains("into itself")
+    );
+}
+
+#[tokio::test]
+async fn a_source_with_another_checksum_is_not_copied() {
+    let mut bench = Bench::new();
+    let failure = bench.fails(&ROW, "{content: '1', dest: $D/x, checksum: abc}").await;
+    assert!(!bench.path("x").exists());
+    let done =
+        bench.converges(&ROW, &format!("{{content: '1', dest: $D/x, checksum: {}}}", failure.result["checksum"])).await;
+    assert_eq!(done.result["md5sum"], json!("c4ca4238a0b923820dcc509a6f75849b"));
+}
+
+#[tokio::test]
+async fn a_file_that_cannot_be_replaced_is_overwritten_only_if_the_task_allows_it() {
+    let bench = Bench::new();
+    bench.file("x", "old");
+    let mv = "#!/bin/sh\ncase $4 in */x) echo \"$(cat \"${4%x}error\")\" >&2; exit 1 ;; esac\nexec /bin/mv \"$@\"\n";
+    bench.program("mv", mv);
+    bench.file("error", "No space left on device");
+    bench.fails(&ROW, "{content: new, dest: $D/x, unsafe_writes: yes}").await;
+    bench.file("error", "Device or resource busy");
+    bench.fails(&ROW, "{content: new, dest: $D/x}").await;
+    assert_eq!(bench.read("x"), "old");
+    assert!(bench.ok(&ROW, "{content: new, dest: $D/x, unsafe_writes: yes, mode: '0600'}").await.changed);
+    assert_eq!((bench.read("x").as_str(), bench.mode("x")), ("new", 0o600));
 }
 
 #[test]

@@ -32,14 +32,13 @@ async fn flat_names_the_file_or_its_folder() {
 }
 
 #[tokio::test]
-async fn path_never_goes_down_or_takes_unverified_releases() {
+async fn dest_may_lead_up_but_src_never_leaves_the_folder_of_its_host() {
     let bench = Bench::new();
-    bench.file("x", "1");
+    bench.file("sub/x", "1");
     assert!(bench.fails(&ROW, "{src: $D/../x, dest: got}").await.msg.contains(".."));
-    assert!(bench.fails(&ROW, "{src: $D/x, dest: ../got}").await.msg.contains(".."));
-    assert!(bench.fails(&ROW, "{src: $D/x, dest: got, validate_checksum: no}").await.msg.contains("turned off"));
-    assert_eq!(bench.preflight(&ROW, "{src: a/b, dest: got, validate_checksum: no}").len(), 1);
     assert!(!bench.path("got").exists());
+    let done = bench.ok(&ROW, "{src: $D/sub/x, dest: sub/../got, flat: yes, validate_checksum: no}").await;
+    assert_eq!((bench.read("got").as_str(), &done.result["md5sum"]), ("1", &json!("c4ca4238a0b923820dcc509a6f75849b")));
 }
 
 #[tokio::test]

@@ -1,10 +1,11 @@
 //! Symbolic and hard links.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::Failure;
 use crate::remote::RemotePath;
-use crate::writing::attributes::Sort;
+use crate::writing::attributes::{Sort, needed_path};
+use crate::writing::results::worded;
 
 use super::{Act, source};
 
@@ -12,19 +13,22 @@ impl Act<'_, '_> {
     /// Creates a symbolic link; the attributes are set on its target, or without `follow` on the link itself.
     pub(super) async fn symlink(&mut self) -> Result<bool, Failure> {
         let old = self.there.as_ref().and_then(|stat| stat.target.clone());
-        let target = match (source(self)?, &old) {
+        let target = match (source(self.call)?, &old) {
             (Some(target), _) => target.to_owned(),
             (None, Some(old)) => old.clone(),
-            (None, None) => return Err(self.failed("a link needs `src`")),
+            (None, None) => return Err(self.worded("src is required for creating new symlinks".to_owned())),
         };
         let same = old.as_deref() == Some(&target);
         let force = self.call.flag("force");
         if !same {
             self.may_be_replaced(force).await?;
             if !force && !self.leads_somewhere(&target).await? {
-                return Err(self.failed(&format!("{target} does not exist; use force=yes to create the link anyway")));
+                return Err(self.worded(format!(
+                    "src file does not exist, use 'force=yes' if you really want to create the link: {target}"
+                )));
             }
-            self.turns(&format!("link to {target}"));
+            self.turns("link");
+            self.note("src", old.as_deref().unwrap_or_default(), &target);
             if let Some(change) = &self.call.change {
                 if self.kind() == "directory" {
                     change.remove(&self.path, false).await?;
@@ -41,7 +45,7 @@ impl Act<'_, '_> {
     }
 
     async fn settle_link(&mut self) -> Result<bool, Failure> {
-        if self.wanted == super::Wanted::default() {
+        if self.wanted == super::Wanted::default() && self.times.are_preserved() {
             return self.finish("dest", "link", Sort::File).await;
         }
         let link = self.path.clone();
@@ -49,9 +53,6 @@ impl Act<'_, '_> {
         if let Some(end) = end.filter(|_| self.call.flag("follow")) {
             self.path = self.call.probe.canonical(&link).await?;
             self.there = Some(end);
-        } else {
-            // On Linux a link has no mode of its own (symlink(7)).
-            self.wanted.mode = None;
         }
         let sort =
             if self.there.as_ref().is_some_and(|stat| stat.kind == "directory") { Sort::Folder } else { Sort::File };
@@ -65,14 +66,15 @@ impl Act<'_, '_> {
         match self.kind() {
             "absent" | "link" => Ok(()),
             "directory" if force => {
-                let held = self.call.probe.list(&self.path).await?.len();
-                if held == 0 {
+                if self.call.probe.list(&self.path).await?.is_empty() {
                     return Ok(());
                 }
-                Err(self.failed(&format!("is a folder with {held} entries; it is not replaced by a link")))
+                Err(self.worded(format!("the directory {} is not empty, refusing to convert it", self.path)))
             }
             _ if force => Ok(()),
-            kind => Err(self.failed(&format!("is a {kind}; it is not replaced by a link without force"))),
+            kind => {
+                Err(self.worded(format!("refusing to convert from {kind} to symlink for {} without force", self.path)))
+            }
         }
     }
 
@@ -90,31 +92,45 @@ impl Act<'_, '_> {
         }
     }
 
+    /// Creates a hard link; without `src`, only sets the attributes of one that exists.
     pub(super) async fn hardlink(&mut self) -> Result<bool, Failure> {
-        let source = source(self)?.and_then(RemotePath::from_absolute);
-        let Some(source) = source else {
-            return Err(self.failed("with state=hard, `src` must be an absolute path without `..`"));
+        let is_hard = self.there.as_ref().is_some_and(|stat| stat.kind == "file" && stat.links > 1);
+        let linked = match source(self.call)? {
+            Some(_) => self.link_to(needed_path(self.call, "src")?, is_hard).await?,
+            None if is_hard => false,
+            None => return Err(self.worded("src is required for creating new hardlinks".to_owned())),
         };
-        let Some(original) = self.call.probe.stat(&source, true).await? else {
-            return Err(self.failed(&format!("{source} does not exist")));
-        };
-        let same = self.there.as_ref().is_some_and(|s| (s.inode, s.device) == (original.inode, original.device));
-        if !same {
-            let force = self.call.flag("force");
-            match self.kind() {
-                "absent" => {}
-                "directory" => return Err(self.failed("is a folder; it is not replaced by a hard link")),
-                _ if force => {}
-                kind => return Err(self.failed(&format!("is a {kind}; it is not replaced without force"))),
-            }
-            self.turns("hard");
-            if let Some(change) = &self.call.change {
-                change.hardlink(&self.path, &source, force).await?;
-            }
-        }
-        self.result.insert("src".to_owned(), Value::from(source.as_str()));
+        self.result.insert("src".to_owned(), Value::from(self.call.text("src")));
         let settled = self.finish("dest", "hard", Sort::File).await?;
         self.result.insert("state".to_owned(), Value::from("hard"));
-        Ok(!same || settled)
+        Ok(linked || settled)
+    }
+
+    /// Makes the path another name of the source; returns whether it was not one already.
+    async fn link_to(&mut self, mut source: RemotePath, is_hard: bool) -> Result<bool, Failure> {
+        let names = json!({ "dest": self.path.as_str(), "src": source.as_str() });
+        if self.call.probe.stat(&source, true).await?.is_none() {
+            return Err(worded("src does not exist", names));
+        }
+        if self.call.flag("follow") {
+            source = self.call.probe.canonical(&source).await?;
+        }
+        let original = self.call.probe.stat(&source, false).await?.map(|stat| (stat.inode, stat.device));
+        if self.there.as_ref().map(|stat| (stat.inode, stat.device)) == original {
+            return Ok(false);
+        }
+        let force = self.call.flag("force") || self.kind() == "link";
+        match self.kind() {
+            "absent" => {}
+            "directory" => return Err(worded("Cannot link, directory exists at destination", names)),
+            _ if force => {}
+            _ if is_hard => return Err(worded("Cannot link, different hard link exists at destination", names)),
+            kind => return Err(worded(format!("Cannot link, {kind} exists at destination"), names)),
+        }
+        self.turns("hard");
+        if let Some(change) = &self.call.change {
+            change.hardlink(&self.path, &source, force).await?;
+        }
+        Ok(true)
     }
 }

@@ -36,7 +36,7 @@ async fn file_sets_attributes_without_creating_the_file() {
     assert_eq!(done.diff[0].after, "mode: 0744\n");
     assert!(bench.fails(&ROW, "{path: $D/none, mode: '0644'}").await.msg.contains("absent"));
     assert!(bench.fails(&ROW, "{path: $D, state: file}").await.msg.contains("directory"));
-    assert!(bench.fails(&ROW, "{path: $D/x, state: directory}").await.msg.contains("is a file"));
+    assert!(bench.fails(&ROW, "{path: $D/x, state: directory}").await.msg.contains("exists as a file"));
 }
 
 #[tokio::test]
@@ -70,7 +70,7 @@ async fn a_folder_with_content_is_never_replaced_by_a_link() {
     let mut bench = Bench::new();
     bench.file("d/x", "1");
     let failure = bench.fails(&ROW, "{src: /tmp, dest: $D/d, state: link, force: yes}").await;
-    assert!(failure.msg.contains("1 entries"), "{}", failure.msg);
+    assert!(failure.msg.contains("is not empty"), "{}", failure.msg);
     std::fs::remove_file(bench.path("d/x")).unwrap();
     bench.converges(&ROW, "{src: /tmp, dest: $D/d, state: link, force: yes}").await;
 }
@@ -99,6 +99,57 @@ async fn a_touch_always_changes_unless_times_are_preserved() {
     let before = bench.tree();
     assert!(bench.checking(true).ok(&ROW, "{path: $D/t, state: touch}").await.changed);
     assert!(!before.is_empty());
+}
+
+#[tokio::test]
+async fn times_are_set_once() {
+    let mut bench = Bench::new();
+    let path = bench.file("a/b", "1");
+    bench
+        .converges(
+            &ROW,
+            "{path: $D/a, recurse: yes, modification_time: '2020-02-03', modification_time_format: '%Y-%m-%d'}",
+        )
+        .await;
+    let day = std::os::unix::fs::MetadataExt::mtime(&path.metadata().unwrap());
+    assert!((day - 1_580_688_000).abs() <= 14 * 3600, "{day}");
+    let done = bench.converges(&ROW, "{path: $D/a/b, modification_time: '202002030001.00'}").await;
+    assert_eq!(done.result["diff"]["after"]["mtime"].as_f64(), Some((day + 60) as f64));
+    assert!(bench.fails(&ROW, "{path: $D/a/b, access_time: soon}").await.msg.contains("for time soon"));
+}
+
+#[tokio::test]
+async fn a_mode_clears_the_setgid_bit_of_folders() {
+    let mut bench = Bench::new();
+    bench.file("a/b/c", "1");
+    for mode in ["'0755'", "'u=rwx,go=rx'"] {
+        bench.converges(&ROW, "{path: $D/a, recurse: yes, mode: g+s}").await;
+        bench.converges(&ROW, &format!("{{path: $D/a, recurse: yes, mode: {mode}}}")).await;
+        assert_eq!((bench.mode("a"), bench.mode("a/b")), (0o755, 0o755), "{mode}");
+    }
+}
+
+#[tokio::test]
+async fn recurse_reaches_the_targets_of_links_only_with_follow() {
+    let mut bench = Bench::new();
+    bench.file("a/x", "1");
+    bench.file("outside/y", "1");
+    std::os::unix::fs::symlink("../outside", bench.path("a/out")).unwrap();
+    std::os::unix::fs::symlink("../a", bench.path("outside/back")).unwrap();
+    bench.converges(&ROW, "{path: $D/a, recurse: yes, mode: '0700', follow: no}").await;
+    assert_eq!(bench.mode("outside/y"), 0o644);
+    bench.converges(&ROW, "{path: $D/a, recurse: yes, mode: '0700'}").await;
+    assert_eq!(bench.mode("outside/y"), 0o700);
+}
+
+#[tokio::test]
+async fn a_new_file_that_cannot_get_its_owner_is_removed() {
+    let bench = Bench::new();
+    let args = "{path: $D/x, state: touch, owner: nobody-of-that-name}";
+    bench.fails(&ROW, args).await;
+    assert!(!bench.path("x").exists());
+    let done = bench.checking(true).ok(&ROW, args).await;
+    assert!(done.result["warnings"][0].as_str().unwrap().starts_with("failed to look up user nobody-of-that-name"));
 }
 
 #[tokio::test]

@@ -34,6 +34,24 @@ async fn what_cannot_be_edited_is_named() {
     assert!(bench.fails(&ROW, "{path: $D/none, line: a}").await.msg.contains("does not exist"));
     assert!(bench.fails(&ROW, "{path: $D, line: a}").await.msg.contains("directory"));
     assert!(bench.fails(&ROW, "{path: $D/x, line: a, regexp: '('}").await.msg.contains("invalid pattern"));
-    assert!(bench.fails(&ROW, "{path: $D/x, line: a, encoding: utf-16}").await.msg.contains("only UTF-8"));
-    assert!(bench.fails(&ROW, "{path: $D/x, state: absent}").await.msg.contains("needs"));
+    assert!(bench.fails(&ROW, "{path: $D/x, line: a, encoding: none}").await.msg.contains("cannot be converted"));
+    assert!(bench.fails(&ROW, "{path: $D/x, state: absent}").await.msg.contains("is required"));
+}
+
+#[tokio::test]
+async fn a_line_at_the_first_match_is_added_once() {
+    let mut bench = Bench::new();
+    bench.file("x", "[a]\n[b]\n");
+    bench.converges(&ROW, r"{path: $D/x, line: after, insertafter: '^\[', firstmatch: yes}").await;
+    bench.converges(&ROW, r"{path: $D/x, line: before, insertbefore: '^\[', firstmatch: yes}").await;
+    assert_eq!(bench.read("x"), "before\n[a]\nafter\n[b]\n");
+}
+
+#[tokio::test]
+async fn a_file_keeps_its_encoding() {
+    let mut bench = Bench::new();
+    bench.file("x", b"caf\xe9\n");
+    bench.converges(&ROW, "{path: $D/x, line: th\u{e9}, insertafter: \u{e9}$, encoding: latin_1}").await;
+    assert_eq!(std::fs::read(bench.path("x")).unwrap(), b"caf\xe9\nth\xe9\n");
+    assert!(bench.fails(&ROW, "{path: $D/x, line: a}").await.msg.contains("x: is not UTF-8 text"));
 }
