@@ -143,6 +143,9 @@ pub(super) fn asked(
     let interrupt = Signals::default().caught()?;
     let sinks = Sinks { vital: Box::new(answers.clone()), readers: Vec::new(), reasons: Reasons::OnStandardError };
     let exit = runtime::perform(&run, &state, &connector, passwords, interrupt, sinks);
+    for notice in connector.accepted_keys() {
+        console::say(&format!("[WARNING]: {}", escaped_line(&notice)));
+    }
     let mut asked = std::mem::take(&mut *answers.asked());
     asked.exit = Some(exit);
     Ok(asked)

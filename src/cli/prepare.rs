@@ -95,7 +95,7 @@ impl OneTask {
         let run = Run::prepare(playbook, inventory, options).map_err(|problems| diagnostic::refuse(&problems))?;
         let run = Arc::new(run);
         require_hosts(&run)?;
-        let connector = connector(connection, &run)?;
+        let connector = connector(connection, &run, &state)?;
         Ok(Self { run, state, id, connector })
     }
 }
@@ -117,8 +117,8 @@ fn inventory_dir(sources: &[String]) -> Option<PathBuf> {
 }
 
 /// Prepares the connections, after checking the configuration of all routes to the run's hosts.
-pub(super) fn connector(connection: &Connection, run: &Run) -> Result<Arc<SshConnector>, Exit> {
-    let connector = ssh(connection);
+pub(super) fn connector(connection: &Connection, run: &Run, state: &StateDir) -> Result<Arc<SshConnector>, Exit> {
+    let connector = ssh(connection).with_own_known_hosts(state.path().join("known_hosts"));
     let mut wrong: IndexMap<String, Vec<String>> = IndexMap::new();
     for (target, login) in run.logins() {
         if let Err(ConnectError::Config { host, detail }) = connector.check_with(&target, &login) {

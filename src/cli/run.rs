@@ -204,7 +204,7 @@ impl<'a> Prepared<'a> {
         people: impl FnOnce(&Self, String, Head) -> Box<dyn Sink>,
     ) -> Result<Exit, Exit> {
         prepare::require_hosts(&self.run)?;
-        let connector = prepare::connector(self.connection, &self.run)?;
+        let connector = prepare::connector(self.connection, &self.run, &self.state)?;
         let passwords = passwords::read(self.connection)?.with_etcd(login)?;
         let (journal, path) = sinks::journal(&self.state, &self.id, output)?;
         let mut readers = sinks::reader(output, sinks::head(&journal), |head| people(&self, path, head));

@@ -4,7 +4,8 @@ use std::fs;
 use std::process::Command;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use quorate::transport::{ConnectError, Connector};
+use quorate::transport::ssh::SshConnector;
+use quorate::transport::{ConnectError, Connector, LoginOptions, SshArgumentText};
 use russh::keys::ssh_key::certificate::{Builder, CertType};
 use russh::keys::ssh_key::{Algorithm, Certificate, EcdsaCurve, HashAlg, PrivateKey};
 use russh::{Preferred, cipher, kex};
@@ -72,7 +73,84 @@ async fn refuses_a_changed_host_key_and_names_the_line() {
     for key in [&host.key, other.public_key()] {
         assert!(detail.contains(&key.fingerprint(HashAlg::Sha256).to_string()), "{detail}");
     }
-    assert!(!detail.contains("ssh-keygen -R"), "{detail}");
+    let removal = format!("ssh-keygen -f {} -R '[127.0.0.1]:{}'", home.path("known_hosts").display(), host.port);
+    assert!(detail.contains(&removal), "{detail}");
+}
+
+/// Returns a connector whose own known_hosts is `~/.ssh/own`, with these lines in ssh_config.
+fn configured(home: &Home, lines: &str) -> SshConnector {
+    home.write("config", &format!("IdentityAgent none\n{lines}\n"));
+    home.connector().with_own_known_hosts(home.path("own"))
+}
+
+#[tokio::test]
+async fn without_checking_an_unknown_key_is_remembered_once_and_a_changed_one_refused() {
+    for word in ["no", "accept-new"] {
+        let home = Home::new();
+        let host = home.host().await;
+        home.write("known_hosts", "# no line end");
+        let (connector, target) = (configured(&home, &format!("StrictHostKeyChecking {word}")), home.target(&host));
+        let (one, other) = tokio::join!(connector.connect(&target), connector.connect(&target));
+        assert!(one.is_ok() && other.is_ok());
+        let written = format!("# no line end\n{}\n", line(host.port, &host.key));
+        assert_eq!(fs::read_to_string(home.path("known_hosts")).unwrap(), written);
+        let [notice] = <[String; 1]>::try_from(connector.take_notices()).unwrap();
+        assert!(notice.contains(&host.key.fingerprint(HashAlg::Sha256).to_string()), "{notice}");
+        assert_eq!((connector.take_notices(), connector.accepted_keys()), (Vec::new(), vec![notice]));
+        let revoked = format!("@revoked * {}", host.key.to_openssh().unwrap());
+        for (known, why) in [
+            (line(host.port, key().public_key()), "ssh-keygen -f"),
+            (line(host.port, ecdsa().public_key()), "another type"),
+            (revoked, "REVOKED"),
+        ] {
+            assert!(refusal(&home, &host, &known).await.contains(why), "{known}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_new_key_goes_into_the_own_file_if_known_hosts_cannot_take_it() {
+    for file in ["/dev/null", "none", "/proc/no/such/file"] {
+        let home = Home::new();
+        let host = home.host().await;
+        let lines = format!("StrictHostKeyChecking no\nHashKnownHosts yes\nUserKnownHostsFile {file}");
+        for notices in [1, 0] {
+            let connector = configured(&home, &lines);
+            assert!(connector.connect(&home.target(&host)).await.is_ok(), "{file}");
+            assert_eq!(connector.take_notices().len(), notices, "{file}");
+        }
+        assert!(fs::read_to_string(home.path("own")).unwrap().starts_with("|1|") && !home.path("known_hosts").exists());
+        // The file counts only while checking is off.
+        let strict = configured(&home, &format!("UserKnownHostsFile {file}"));
+        assert!(matches!(refused(strict.connect(&home.target(&host)).await), ConnectError::HostKey { .. }));
+        home.write("own", &line(host.port, key().public_key()));
+        let error = refused(configured(&home, &lines).connect(&home.target(&host)).await).to_string();
+        assert!(error.contains("CHANGED") && error.contains(&format!("-f {}", home.path("own").display())), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn only_ssh_config_or_a_proxy_command_switches_checking_off_for_a_jump_host() {
+    let home = Home::new();
+    let (gate, host) = (home.host().await, home.host().await);
+    let of_gate = format!("Host gate\n HostName 127.0.0.1\n Port {}\n User ops\n IdentityFile ~/.ssh/id", gate.port);
+    for (options, lines, is_accepted) in [
+        ("-J gate", "", false),
+        ("-o ProxyCommand='ssh -W %h:%p gate'", "", false),
+        ("-J gate", "StrictHostKeyChecking no", true),
+        ("-o ProxyCommand='ssh -o StrictHostKeyChecking=no -W %h:%p gate'", "", true),
+    ] {
+        home.write("known_hosts", "");
+        let mut login = LoginOptions::default();
+        let text = format!("-o StrictHostKeyChecking=no {options}");
+        login.ssh_arguments.push(SshArgumentText { origin: "test".to_owned(), text });
+        let connector = configured(&home, &format!("{of_gate}\n{lines}"));
+        match connector.connect_with(&home.target(&host), &login).await {
+            Ok(_) => assert!(is_accepted && connector.take_notices().len() == 2, "{options}"),
+            Err(ConnectError::HostKey { host, .. }) => assert_eq!((host.as_str(), is_accepted), ("gate", false)),
+            Err(error) => panic!("{options}: {error}"),
+        }
+    }
 }
 
 #[tokio::test]

@@ -147,6 +147,7 @@ impl Inner {
         state.session = None;
         state.login.tries_again = tries_again;
         let connected = self.connector.connect_with(&state.target, &state.login).await;
+        self.connector.take_notices().into_iter().for_each(|text| self.patience.warn_once(text));
         self.attempts.fetch_add(1, Ordering::SeqCst);
         state.failure = connected.as_ref().err().cloned();
         state.session = connected.as_ref().ok().cloned();

@@ -87,11 +87,12 @@ pub enum Drain {
 
 /// A question on standard error that quorate answers on standard input before it writes anything else there.
 ///
-/// Both marks are random for every command: a host that prints a fake prompt gets no password.
+/// With sudo, both marks are random for every command: a host that prints a fake prompt gets no password.
 pub struct Prompt {
-    /// The prompt that sudo prints when it wants the password; empty if there is no password, and input is then sent at once.
+    /// The prompt that sudo prints when it wants the password; empty if there is no password, and input is then sent at once. Several prompts
+    /// are on a line each.
     pub ask: String,
-    /// The password.
+    /// The password. If it is empty, the prompt ends the command with [`ExecError::BecomeRefused`].
     pub reply: SecretString,
     /// The mark that the command prints once it runs; input is sent only after it. Both marks are removed from
     /// [`Output::stderr`]. If this one does not come in time, the result is [`ExecError::Deadline`] with the time waited.
@@ -217,7 +218,7 @@ pub enum ConnectError {
         /// The methods that were tried, and those that the host accepts.
         detail: String,
     },
-    /// The host key is unknown, changed, revoked or of another type: exit 6. Nothing was written.
+    /// The host key is changed, revoked or of another type, or it is unknown and is not accepted: exit 6. Nothing was written.
     HostKey {
         /// The host.
         host: String,
@@ -321,5 +322,10 @@ pub trait Connector: Send + Sync {
         _login: &'a LoginOptions,
     ) -> BoxFuture<'a, Result<Arc<dyn Session>, ConnectError>> {
         self.connect(target)
+    }
+
+    /// Returns what the operator must be told about the attempts to connect since the last call, such as a host key that was accepted.
+    fn take_notices(&self) -> Vec<String> {
+        Vec::new()
     }
 }

@@ -57,7 +57,7 @@ impl Default for SshOptions {
 
 /// Connects to hosts over SSH; hosts behind the same jump host share one connection to it.
 ///
-/// Host keys are always checked, and nothing is ever written.
+/// A changed host key is always refused. An unknown one is accepted and remembered only if `StrictHostKeyChecking` says so.
 pub struct SshConnector {
     resolver: Arc<Resolver>,
     dialler: Dialler,
@@ -105,6 +105,20 @@ impl SshConnector {
             choices: RouteChoices::default(),
             refusals: Mutex::default(),
         }
+    }
+
+    /// Names the file for new host keys that the user's known_hosts cannot take, such as when it is `/dev/null`. The default is
+    /// `~/.local/state/quorate/known_hosts`. The file cannot be changed once a route has been looked up.
+    #[must_use]
+    pub fn with_own_known_hosts(self, file: PathBuf) -> Self {
+        self.resolver.own_known_hosts.get_or_init(|| file);
+        self
+    }
+
+    /// Returns a sentence about each unknown host key that was accepted.
+    #[must_use]
+    pub fn accepted_keys(&self) -> Vec<String> {
+        self.dialler.new_keys.notices()
     }
 
     /// Checks the route to a target without connecting: names, ssh_config and jump hosts.
@@ -322,6 +336,10 @@ impl Connector for SshConnector {
         login: &'a LoginOptions,
     ) -> BoxFuture<'a, Result<Arc<dyn Session>, ConnectError>> {
         Box::pin(self.open(target, login))
+    }
+
+    fn take_notices(&self) -> Vec<String> {
+        self.dialler.new_keys.take_notices()
     }
 }
 

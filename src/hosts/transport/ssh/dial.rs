@@ -20,6 +20,7 @@ use super::known_hosts::{Known, KnownFiles};
 use super::leash::Leash;
 use super::link::Link;
 use super::login::{Login, Notes};
+use super::new_keys::{self, NewKeys};
 use super::questions::Questions;
 use super::reach::{reach, unreachable};
 use super::system::{Master, SystemSsh};
@@ -48,6 +49,7 @@ pub(super) struct Dialler {
     ring: KeyRing,
     addresses: Addresses,
     known_hosts: KnownFiles,
+    pub(super) new_keys: NewKeys,
     /// Whether the run was asked to stop.
     pub(super) stopping: watch::Sender<bool>,
     /// What is known about each login, by its route.
@@ -97,6 +99,7 @@ impl Dialler {
             ring: KeyRing::default(),
             addresses: Addresses::default(),
             known_hosts: KnownFiles::default(),
+            new_keys: NewKeys::default(),
             stopping: watch::Sender::new(false),
             logins: Mutex::default(),
             host_keys: Mutex::default(),
@@ -154,6 +157,10 @@ impl Dial<'_> {
             waited = self.earlier.login.over(hop.timeout + Duration::from_secs(1)) => Err(self.late("", waited).into()),
         };
         let (mut handle, leash) = shaken?;
+        if let Some(key) = seen.new_key.get() {
+            let remembered = dialler.new_keys.remember(hop, key, &dialler.known_hosts);
+            remembered.map_err(|detail| ConnectError::HostKey { host: hop.label.clone(), detail })?;
+        }
         let _ = handle.agent_session_binding().map(|binding| seen.binding.set(binding.clone()));
         let (began, limit) = (Instant::now(), self.login_limit());
         let mut login = Login::new(&mut handle, hop, &dialler.ring, dialler.ask.as_ref(), &mut self.questions, &seen);
@@ -178,7 +185,7 @@ impl Dial<'_> {
     /// Opens the stream, exchanges keys and checks the host's.
     async fn shake(&self, seen: &Arc<Seen>, deadline: Instant) -> Result<(Handle<Watcher>, Leash), NotIn> {
         let (hop, files) = (self.hop, &self.dialler.known_hosts);
-        let known = Known::read(&hop.known_hosts, &hop.host, hop.alias.as_deref(), hop.port, files);
+        let known = new_keys::known(hop, files);
         let Some(config) = config(hop, &known) else {
             let detail = "ssh_config allows no algorithm that quorate has".to_owned();
             let error = ConnectError::Config { host: hop.label.clone(), detail };
@@ -190,6 +197,7 @@ impl Dial<'_> {
         let watcher = Watcher {
             known,
             known_address: address.map(|address| Known::read(&hop.known_hosts, &address, None, hop.port, files)),
+            accepts_new_keys: hop.accepts_new_keys(),
             algorithms: hop.algorithms.clone(),
             forwarded_agent: hop.forwarded_agent.clone(),
             seen: Arc::clone(seen),
@@ -276,11 +284,27 @@ impl Dial<'_> {
             None => None,
         };
         let limit = hop.timeout + self.login_limit();
+        let known = new_keys::known(hop, &self.dialler.known_hosts);
+        let mut new_key = None;
+        if hop.accepts_new_keys() && known.first_key().is_none() {
+            let unsaved = |why| ConnectError::HostKey {
+                host: hop.label.clone(),
+                detail: format!("a new host key cannot be remembered: {why}"),
+            };
+            new_key = Some(new_keys::writable(hop).map_err(unsaved)?.0);
+        }
         let ended = tokio::select! {
-            master = Box::pin(Master::start(hop, stream, &mut self.questions)) => Ok(master?),
+            master = Box::pin(Master::start(hop, stream, new_key, &mut self.questions)) => Ok(master),
             waited = self.earlier.login.over(limit) => Err(waited),
         };
-        let master = ended.map_err(|waited| self.late(" to the login", waited))?;
+        if new_key.is_some() {
+            self.dialler.new_keys.note_added(hop, &self.dialler.known_hosts);
+        }
+        let mut master = ended.map_err(|waited| self.late(" to the login", waited))?;
+        if let Err(ConnectError::HostKey { detail, .. }) = &mut master {
+            detail.push_str(&known.removals());
+        }
+        let master = master?;
         self.earlier.login.note_answer(began.elapsed());
         Ok(SystemSsh::new(hop, master, self.via.cloned(), sudo))
     }

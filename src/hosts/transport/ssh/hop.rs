@@ -1,7 +1,8 @@
 //! One connection to make, with the settings of ssh_config expanded: its name, user, keys and known_hosts files.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::path::PathBuf;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use russh::MethodKind;
@@ -76,6 +77,10 @@ pub(super) struct Hop {
     pub(super) user: String,
     pub(super) alias: Option<String>,
     pub(super) known_hosts: Vec<PathBuf>,
+    /// The files that may take a new key of the host, in order of preference; none if an unknown key is refused.
+    pub(super) files_for_new_keys: Vec<PathBuf>,
+    /// `HashKnownHosts`.
+    pub(super) hashes_names: bool,
     /// `CheckHostIP`.
     pub(super) checks_address: bool,
     pub(super) algorithms: Algorithms,
@@ -133,6 +138,8 @@ impl Hop {
             user: tokens.user.to_owned(),
             alias: config.host_key_alias.as_deref().map(|alias| tokens.expand(alias)).transpose()?,
             known_hosts: known_hosts(config, tokens)?,
+            files_for_new_keys: Vec::new(),
+            hashes_names: config.hashes_names.unwrap_or(false),
             checks_address: config.checks_address.unwrap_or(false),
             algorithms: Algorithms { lists: config.algorithms.clone(), rsa_bits: config.rsa_bits },
             methods: methods(config),
@@ -149,6 +156,25 @@ impl Hop {
             alive: (interval, config.alive_count.unwrap_or(alive.1)),
             ssh: for_ssh(config, tokens),
         })
+    }
+
+    /// Lets the hop accept an unknown key if ssh_config says so. `own` is quorate's own file, which takes the key if the user's file cannot. Call
+    /// this before files are added that ssh_config does not name.
+    pub(super) fn allow_new_keys(&mut self, config: &HostConfig, own: &Path) {
+        let is_localhost = self.host == "localhost" || self.host.parse().is_ok_and(|at: IpAddr| at.is_loopback());
+        let is_exempt = is_localhost && config.trusts_localhost == Some(true);
+        let has_no_file =
+            config.discards_keys == Some(true) || config.user_known_hosts.as_ref().is_some_and(Vec::is_empty);
+        if is_exempt || config.accepts_new_keys == Some(true) {
+            let users = self.known_hosts.first().filter(|_| !has_no_file && !is_exempt);
+            self.files_for_new_keys = users.cloned().into_iter().chain([own.to_owned()]).collect();
+            self.known_hosts.push(own.to_owned());
+        }
+    }
+
+    /// Whether an unknown host key is accepted and remembered.
+    pub(super) fn accepts_new_keys(&self) -> bool {
+        !self.files_for_new_keys.is_empty()
     }
 
     /// Returns `user@host:port`.

@@ -1,10 +1,11 @@
-//! Reads known_hosts strictly: finds the lines for a host, and decides whether its key is trusted. Nothing is ever written.
+//! Reads known_hosts strictly: finds the lines for a host, and decides whether its key is trusted. `new_keys.rs` adds lines.
 //!
 //! Format: sshd(8), SSH_KNOWN_HOSTS FILE FORMAT, OpenSSH 9.9 (read 2026-11-23). quorate is stricter in one way: a bare `*` trusts no host
 //! unless it names an authority or revokes.
 
 mod files;
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -142,13 +143,44 @@ impl Known {
         self.of(Marker::Trusted).chain(&self.portless)
     }
 
+    /// Returns the host's name as a line has it.
+    pub(super) fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns the first key of the host, with its file.
+    pub(super) fn first_key(&self) -> Option<(&KeyData, &Path)> {
+        self.of(Marker::Trusted).next().map(|entry| (&entry.key, entry.path.as_path()))
+    }
+
+    /// Whether the host has no key yet, and nothing speaks for or against this one.
+    pub(super) fn is_new(&self, key: &KeyData) -> bool {
+        let is_named = self.entries.iter().chain(&self.portless).any(|entry| entry.key == *key);
+        self.unreadable.is_none() && self.first_key().is_none() && !is_named
+    }
+
+    /// Whether a line revokes this key.
+    pub(super) fn revokes(&self, key: &KeyData) -> bool {
+        self.of(Marker::Revoked).any(|entry| entry.key == *key)
+    }
+
+    /// Returns a line for each file with a key of the host: the command that removes its keys there.
+    pub(super) fn removals(&self) -> String {
+        let files: BTreeSet<&PathBuf> = self.of(Marker::Trusted).map(|entry| &entry.path).collect();
+        let commands = files
+            .into_iter()
+            .filter_map(|file| shlex::try_join(["ssh-keygen", "-f", &file.to_string_lossy(), "-R", &self.name]).ok());
+        commands
+            .map(|command| format!("\n  if the key was replaced on purpose, remove the old one: {command}"))
+            .collect()
+    }
+
     /// Checks the key against the lines for the host's address, which need not have any (`CheckHostIP`).
     ///
     /// # Errors
     /// Like [`Known::check_key`].
     pub(crate) fn check_address(&self, key: &KeyData) -> Result<(), String> {
-        let is_revoked = self.of(Marker::Revoked).any(|e| e.key == *key);
-        if !is_revoked && self.of(Marker::Trusted).next().is_none() {
+        if !self.revokes(key) && self.of(Marker::Trusted).next().is_none() {
             return Ok(());
         }
         self.check_key(key).map_err(|why| format!("CheckHostIP: {why}"))
@@ -274,6 +306,7 @@ impl Known {
                 self.name
             ));
         } else {
+            text.push_str(&self.removals());
             text.push_str("\n  nothing was written; find out on the host's own console why the key differs before you edit the line");
         }
         text

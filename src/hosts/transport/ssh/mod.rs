@@ -16,6 +16,7 @@ mod leash;
 mod link;
 mod login;
 mod names;
+mod new_keys;
 pub mod options;
 mod process;
 mod questions;

@@ -18,6 +18,7 @@ const DISPENSABLE: &[&str] = &[
     "forwardagent",
     "gssapiauthentication",
     "gssapikeyexchange",
+    "hashknownhosts",
     "hostbasedauthentication",
     "numberofpasswordprompts",
     "preferredauthentications",
@@ -220,7 +221,7 @@ pub fn jump_of_command(command: &str) -> Result<String, String> {
     jump_and_unchecked(command).map(|(jump, _)| jump)
 }
 
-/// Returns the jump hosts like [`jump_of_command`], and the options that ask to trust any host key. These are never obeyed.
+/// Returns the jump hosts like [`jump_of_command`], and the options that ask to trust any host key.
 ///
 /// # Errors
 /// The reason why the command is not of this kind.

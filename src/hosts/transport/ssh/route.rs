@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -25,6 +25,8 @@ pub(super) struct Resolver {
     config_file: Option<PathBuf>,
     /// The known_hosts files that the operator named.
     known_hosts: Vec<PathBuf>,
+    /// quorate's own known_hosts, if it is not in the usual place.
+    pub(super) own_known_hosts: OnceLock<PathBuf>,
     /// The default for keepalives.
     alive: (Duration, usize),
     files: Mutex<HashMap<Option<PathBuf>, Read>>,
@@ -111,7 +113,7 @@ impl Resolver {
         known_hosts: Vec<PathBuf>,
         alive: (Duration, usize),
     ) -> Self {
-        Self { machine, config_file, known_hosts, alive, files: Mutex::default() }
+        Self { machine, config_file, known_hosts, own_known_hosts: OnceLock::new(), alive, files: Mutex::default() }
     }
 
     /// Whether a route has taken a command or a name server before, so that the next one may take long.
@@ -190,6 +192,8 @@ impl Resolver {
         }
         let config = Wanted { options: &line.options, files: &files, ..wanted }.settings(&self.machine)?;
         let mut hop = Hop::new(&config, &config.tokens(&self.machine), key, self.alive)?;
+        let usual = || self.machine.home.join(".local/state/quorate/known_hosts");
+        hop.allow_new_keys(&config, self.own_known_hosts.get_or_init(usual));
         hop.known_hosts.splice(0..0, self.known_hosts.iter().cloned());
         hop.ssh.arguments = line.words();
         Ok(Found { hop, config, line })

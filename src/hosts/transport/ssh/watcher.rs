@@ -9,6 +9,7 @@ use russh::client::{ChannelOpenHandle, DisconnectReason, Handler, Msg, Session};
 use russh::keys::PublicKeyOrCertificate;
 use russh::keys::agent::AgentSessionBinding;
 use russh::keys::ssh_encoding::Error::CharacterEncoding;
+use russh::keys::ssh_key::public::KeyData;
 use russh::{Channel, Names, cipher};
 
 use super::agent;
@@ -42,6 +43,8 @@ pub(super) struct Seen {
     pub(super) lost: OnceLock<String>,
     /// The type and fingerprint of the host key.
     pub(super) host_key: OnceLock<String>,
+    /// The host key, if it is unknown and was accepted. It must be remembered before the login.
+    pub(super) new_key: OnceLock<KeyData>,
     /// The host's last message during the login: a greeting, or why it does not accept logins.
     banner: Mutex<String>,
     /// What tells an agent which host this is.
@@ -77,6 +80,8 @@ pub(super) struct Watcher {
     pub(super) known: Known,
     /// The lines for the host's address, with `CheckHostIP`.
     pub(super) known_address: Option<Known>,
+    /// Whether the key of a host that has none yet is accepted.
+    pub(super) accepts_new_keys: bool,
     pub(super) algorithms: Algorithms,
     /// The socket of the agent that the host may use.
     pub(super) forwarded_agent: Option<PathBuf>,
@@ -88,15 +93,21 @@ impl Watcher {
         let key = shown.public_key();
         let key = key.key_data();
         self.algorithms.check_size(key).map_err(|why| format!("the host key {} is too short: {why}", describe(key)))?;
-        match shown {
+        let (checked, is_revoked) = match shown {
             PublicKeyOrCertificate::Certificate(certificate) => {
-                self.known.check_certificate(certificate, &self.algorithms)
+                match self.known.check_certificate(certificate, &self.algorithms) {
+                    Ok(()) => return Ok(()),
+                    refused => (refused, self.known.revokes(certificate.signature_key())),
+                }
             }
-            PublicKeyOrCertificate::PublicKey { .. } => {
-                self.known.check_key(key)?;
-                self.known_address.as_ref().map_or(Ok(()), |known| known.check_address(key))
-            }
+            PublicKeyOrCertificate::PublicKey { .. } => (self.known.check_key(key), false),
+        };
+        let is_new = self.accepts_new_keys && !is_revoked && self.known.is_new(key);
+        // A later key exchange must show the key of the first.
+        if !is_new || self.seen.new_key.get_or_init(|| key.clone()) != key {
+            checked?;
         }
+        self.known_address.as_ref().map_or(Ok(()), |known| known.check_address(key))
     }
 }
 

@@ -11,6 +11,9 @@ use super::read::{Directive, Origin};
 use super::tokens::Tokens;
 use super::words;
 
+/// The file that stands for no known_hosts.
+const NOWHERE: &str = "/dev/null";
+
 /// The agent that a host's configuration selects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Agent {
@@ -107,6 +110,14 @@ pub(crate) struct HostConfig {
     pub(crate) passes_socket: Option<bool>,
     pub(crate) user_known_hosts: Option<Vec<Raw>>,
     pub(crate) global_known_hosts: Option<Vec<Raw>>,
+    /// Whether the first `UserKnownHostsFile` starts with `/dev/null`.
+    pub(crate) discards_keys: Option<bool>,
+    /// Whether `StrictHostKeyChecking` lets an unknown key pass. `ask` does not, since there is no one to ask.
+    pub(crate) accepts_new_keys: Option<bool>,
+    /// `NoHostAuthenticationForLocalhost`.
+    pub(crate) trusts_localhost: Option<bool>,
+    /// `HashKnownHosts`.
+    pub(crate) hashes_names: Option<bool>,
     pub(crate) host_key_alias: Option<String>,
     /// `CheckHostIP`.
     pub(crate) checks_address: Option<bool>,
@@ -148,7 +159,6 @@ pub(crate) struct HostConfig {
     pub(crate) by_ssh: BTreeMap<String, Option<Origin>>,
     /// The ignored directives, one per line.
     pub(crate) warnings: Vec<String>,
-    strict: Option<()>,
     ignore_unknown: Option<String>,
 }
 
@@ -239,16 +249,20 @@ impl HostConfig {
             "proxycommand" => first(&mut self.proxy, Proxy::Command((d.rest.clone(), d.origin.clone()))),
             "proxyjump" => first(&mut self.proxy, Proxy::Jumps(jumps(d))),
             "proxyusefdpass" => first(&mut self.passes_socket, flag(d)?),
-            "userknownhostsfile" | "globalknownhostsfile" if d.words.iter().all(|file| file == "/dev/null") => {
-                self.not_obeyed(d, &format!("{} /dev/null", d.keyword));
+            "userknownhostsfile" => {
+                first(&mut self.discards_keys, word == NOWHERE);
+                // The usual files may have an older key of the host, or revoke one.
+                if !names_no_file(d) {
+                    first(&mut self.user_known_hosts, known_hosts(d));
+                }
             }
-            "userknownhostsfile" => first(&mut self.user_known_hosts, known_hosts(d)),
+            "globalknownhostsfile" if names_no_file(d) => {}
             "globalknownhostsfile" => first(&mut self.global_known_hosts, known_hosts(d)),
             "hostkeyalias" => first(&mut self.host_key_alias, word.to_ascii_lowercase()),
             "checkhostip" => first(&mut self.checks_address, flag(d)?),
-            "stricthostkeychecking" => self.strict(d, word),
-            "nohostauthenticationforlocalhost" if flag(d)? => self.not_obeyed(d, "NoHostAuthenticationForLocalhost"),
-            "nohostauthenticationforlocalhost" => {}
+            "stricthostkeychecking" => first(&mut self.accepts_new_keys, accepts_new_keys(d)?),
+            "hashknownhosts" => first(&mut self.hashes_names, flag(d)?),
+            "nohostauthenticationforlocalhost" => first(&mut self.trusts_localhost, flag(d)?),
             "connecttimeout" if is_none => {}
             "connecttimeout" => first(&mut self.connect_timeout, seconds(d)?),
             "serveraliveinterval" => first(&mut self.alive_interval, seconds(d)?),
@@ -279,23 +293,6 @@ impl HostConfig {
         match pattern.strip_prefix('-') {
             Some(removed) => self.sent_variables.retain(|earlier| !words::is_listed(earlier, [removed])),
             None => self.sent_variables.push(pattern.to_owned()),
-        }
-    }
-
-    /// Checks StrictHostKeyChecking. quorate always uses `yes`, and `ask` has the same effect here, since there is no
-    /// one to ask. Anything weaker is named and not obeyed.
-    fn strict(&mut self, d: &Directive, word: &str) {
-        let is_first = self.strict.replace(()).is_none();
-        if is_first && !matches!(word.to_ascii_lowercase().as_str(), "yes" | "true" | "ask") {
-            self.not_obeyed(d, &format!("StrictHostKeyChecking {word}"));
-        }
-    }
-
-    /// Notes a setting that asks to trust any host key.
-    fn not_obeyed(&mut self, d: &Directive, what: &str) {
-        // The static checks name those of the inventory and of ansible.cfg.
-        if d.origin.is_in_file() {
-            self.warn(d, &format!("{what} has no effect: host keys are always checked"));
         }
     }
 
@@ -370,7 +367,19 @@ fn jumps(d: &Directive) -> Vec<String> {
     d.words.join(" ").split(',').map(|jump| jump.trim().to_owned()).collect()
 }
 
+fn accepts_new_keys(d: &Directive) -> Result<bool, String> {
+    match d.word().to_ascii_lowercase().as_str() {
+        "yes" | "true" | "ask" => Ok(false),
+        "no" | "false" | "off" | "accept-new" => Ok(true),
+        _ => Err(format!("StrictHostKeyChecking {}: expected yes, no, ask or accept-new", d.word())),
+    }
+}
+
+fn names_no_file(d: &Directive) -> bool {
+    d.words.iter().all(|file| file == NOWHERE)
+}
+
 fn known_hosts(d: &Directive) -> Vec<Raw> {
-    let files = d.words.iter().filter(|file| !file.eq_ignore_ascii_case("none") && *file != "/dev/null");
+    let files = d.words.iter().filter(|file| !file.eq_ignore_ascii_case("none") && *file != NOWHERE);
     files.map(|file| (file.clone(), d.origin.clone())).collect()
 }

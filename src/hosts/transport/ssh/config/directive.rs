@@ -54,6 +54,7 @@ const HONOURED: &[&str] = &[
     "globalknownhostsfile",
     "gssapiauthentication",
     "gssapikeyexchange",
+    "hashknownhosts",
     "hostbasedauthentication",
     "hostkeyalias",
     "hostname",
@@ -88,7 +89,7 @@ const HONOURED: &[&str] = &[
     "userknownhostsfile",
 ];
 
-/// Ignored directives: quorate opens no terminal, multiplexes on its own, speaks only version 2 and writes no known_hosts.
+/// Ignored directives: quorate opens no terminal, multiplexes on its own, speaks only version 2 and changes no line of known_hosts.
 const HARMLESS: &[&str] = &[
     "addkeystoagent",
     "afstokenpassing",
@@ -120,7 +121,6 @@ const HARMLESS: &[&str] = &[
     "gssapirenewalforcesrekey",
     "gssapiserveridentity",
     "gssapitrustdns",
-    "hashknownhosts",
     "hostbasedacceptedalgorithms",
     "hostbasedkeytypes",
     "hpnbuffersize",

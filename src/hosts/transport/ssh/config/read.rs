@@ -29,11 +29,6 @@ impl Origin {
     pub(crate) fn named(name: &str) -> Self {
         Self { name: Arc::from(name), line: None }
     }
-
-    /// Whether it is a line of ssh_config.
-    pub(crate) const fn is_in_file(&self) -> bool {
-        self.line.is_some()
-    }
 }
 
 impl fmt::Display for Origin {

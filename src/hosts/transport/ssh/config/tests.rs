@@ -85,20 +85,20 @@ fn refuses_what_ssh_refuses_by_name_and_line() {
 }
 
 #[test]
-fn settings_that_trust_any_host_key_are_named_and_not_obeyed() {
-    for (line, name) in [
-        ("StrictHostKeyChecking no", "StrictHostKeyChecking no"),
-        ("StrictHostKeyChecking off", "StrictHostKeyChecking off"),
-        ("StrictHostKeyChecking accept-new", "StrictHostKeyChecking accept-new"),
-        ("UserKnownHostsFile /dev/null", "userknownhostsfile /dev/null"),
-        ("GlobalKnownHostsFile /dev/null", "globalknownhostsfile /dev/null"),
-        ("NoHostAuthenticationForLocalhost yes", "NoHostAuthenticationForLocalhost"),
+fn settings_that_trust_any_host_key_accept_new_keys_and_hide_no_file() {
+    for (text, accepts) in [
+        ("StrictHostKeyChecking no", Some(true)),
+        ("StrictHostKeyChecking off", Some(true)),
+        ("StrictHostKeyChecking accept-new", Some(true)),
+        ("StrictHostKeyChecking ask\nStrictHostKeyChecking no", Some(false)),
+        ("UserKnownHostsFile /dev/null", None),
+        ("GlobalKnownHostsFile /dev/null", None),
     ] {
-        let config = host(&format!("# first\n{line}\n"), "etcd1").expect(line);
-        let [warning] = config.warnings.as_slice() else { panic!("{line}: {:?}", config.warnings) };
-        assert!(warning.contains("config:2: ") && warning.contains(&format!("{name} has no effect")), "{warning}");
-        assert!(config.user_known_hosts.is_none() && config.global_known_hosts.is_none(), "{line}");
+        let config = host(&format!("{text}\n"), "etcd1").expect(text);
+        assert_eq!((config.accepts_new_keys, config.warnings.len()), (accepts, 0), "{text}");
+        assert!(config.user_known_hosts.is_none() && config.global_known_hosts.is_none(), "{text}");
     }
+    assert!(host("StrictHostKeyChecking yse\n", "etcd1").is_err());
 }
 
 #[test]

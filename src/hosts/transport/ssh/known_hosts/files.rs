@@ -38,6 +38,9 @@ impl KnownFiles {
         // `open` would block on a FIFO, so the file type is checked first.
         let meta = std::fs::metadata(path)?;
         if !meta.is_file() {
+            if path.canonicalize().is_ok_and(|path| path == Path::new("/dev/null")) {
+                return Ok(Arc::default());
+            }
             return Err(io::Error::other("not a regular file"));
         }
         if meta.len() > FILE_CAP {

@@ -102,10 +102,7 @@ fn the_ssh_of_a_proxy_command_is_a_jump_host_with_options_of_its_own() {
         ("ops@gate:2200".to_owned(), &PathBuf::from("/home/me/gate"))
     );
     assert!(last.identities.iter().all(|key| key.named.is_none()) && last.relay.is_none());
-    assert!(
-        warnings.iter().any(|text| text.contains("config:1: StrictHostKeyChecking no has no effect")),
-        "{warnings:?}"
-    );
+    assert_eq!((gate.accepts_new_keys(), last.accepts_new_keys(), warnings.len()), (true, false, 0));
     let last = |text: &str| hops(&format!("Host etcd1\n{text}\n"), &target("etcd1")).expect(text).pop().expect("a hop");
     assert_eq!(last("ProxyCommand ssh gate 'nc -w 5 %h %p'").relay.as_deref(), Some("nc -w 5 etcd1 22"));
     for command in ["nc -X connect -x proxy:3128 %h %p", "ssh -W $(lookup %h):%p gate", "ssh gate nc %h %p | cat"] {

@@ -31,8 +31,7 @@ printf '%s\n' "$a"
 "#;
 
 /// Host keys are checked as strictly as quorate does, and nothing else of ssh_config happens beside the connection.
-const OPTIONS: [&str; 12] = [
-    "StrictHostKeyChecking yes",
+const OPTIONS: [&str; 11] = [
     "UpdateHostKeys no",
     "VerifyHostKeyDNS no",
     "NoHostAuthenticationForLocalhost no",
@@ -68,10 +67,12 @@ impl Master {
         master.is_running().await.then_some(master)
     }
 
-    /// Starts `ssh`, over the stream if the host is behind a jump host, and answers its questions.
+    /// Starts `ssh`, over the stream if the host is behind a jump host, and answers its questions. With a file for a `new_key`, it accepts an unknown
+    /// host key and adds it there.
     pub(in crate::transport::ssh) async fn start(
         hop: &Hop,
         stream: Option<Box<dyn ByteStream>>,
+        new_key: Option<&Path>,
         questions: &mut Questions<'_>,
     ) -> Result<Self, ConnectError> {
         let local = |error: io::Error| ConnectError::Config {
@@ -90,7 +91,7 @@ impl Master {
             command.arg("-o").arg(carry(stream, folder.path(), &mut carrying).map_err(local)?);
         }
         command
-            .args(arguments(hop, questions.has_password()))
+            .args(arguments(hop, new_key, questions.has_password()))
             .env("SSH_ASKPASS", askpass)
             .env("SSH_ASKPASS_REQUIRE", "force");
         command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).process_group(0);
@@ -157,11 +158,14 @@ fn carry(stream: Box<dyn ByteStream>, folder: &Path, tasks: &mut JoinSet<()>) ->
 }
 
 /// Returns quorate's own options, then those of the inventory, then the host. `ssh` takes the first value of each.
-fn arguments(hop: &Hop, has_password: bool) -> Vec<String> {
+fn arguments(hop: &Hop, new_key: Option<&Path>, has_password: bool) -> Vec<String> {
     let path = |path: &Path| quoted(&path.to_string_lossy().replace('%', "%%"));
     let mut options: Vec<String> = OPTIONS.map(str::to_owned).into();
-    let known_hosts: Vec<String> = hop.known_hosts.iter().map(|file| path(file)).collect();
+    // `ssh` writes to the first file.
+    let others = hop.known_hosts.iter().map(PathBuf::as_path).filter(|file| Some(*file) != new_key);
+    let known_hosts: Vec<String> = new_key.into_iter().chain(others).map(path).collect();
     options.extend([
+        format!("StrictHostKeyChecking {}", if new_key.is_some() { "accept-new" } else { "yes" }),
         format!(
             "UserKnownHostsFile {}",
             if known_hosts.is_empty() { "none".to_owned() } else { known_hosts.join(" ") }
