@@ -53,10 +53,9 @@ fn check_tasks(run: &Run, lacks_files: bool, findings: &mut Findings) -> Vec<Str
     let rule = Rule { run, plays: &plays, sites: Sites::of(run, &plays), elsewhere: &defined.elsewhere };
     findings.append(tasks::problems(&rule));
     findings.append(names::problems(&rule, &defined));
-    let (of_routes, warning) = routes::problems(run);
-    findings.weighed(of_routes, || unreachable::weight(&rule));
+    findings.weighed(routes::problems(run), || unreachable::weight(&rule));
     findings.append(local_files::problems(&rule));
-    warning.into_iter().chain(misplaced_guards(run)).chain(exempt::named(&rule)).collect()
+    misplaced_guards(run).into_iter().chain(exempt::named(&rule)).collect()
 }
 
 /// Gives each play its hosts. The inventory need not list this machine, which then gets its variables here.

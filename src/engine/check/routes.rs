@@ -1,12 +1,13 @@
 //! The routes to a run's hosts, as far as they are known before the run, and what is wrong with them.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 
 use crate::engine::run::prepared::Run;
-use crate::engine::run::reach::{is_of_connection, rendered_variables, resolve};
+use crate::engine::run::reach::{become_method, is_local, is_of_connection, rendered_variables, resolve};
 use crate::engine::run::scope::HostScope;
-use crate::inventory::{Place, Problem, Source, connection};
-use crate::playbook::{Scope as _, Variable};
+use crate::inventory::{Node, Place, Problem, Source, connection};
+use crate::modules::arguments::boolean;
+use crate::playbook::{Directives, Scope as _, Variable};
 use crate::transport::{LoginOptions, Target};
 
 use super::before_play::BeforePlay;
@@ -22,26 +23,44 @@ pub(crate) fn targets(run: &Run) -> Vec<(Target, LoginOptions)> {
     targets
 }
 
-/// Finds problems with the connections to hosts; a problem that hosts share is reported once. Also returns a warning about settings that ask to trust
-/// any host key.
-pub(crate) fn problems(run: &Run) -> (Vec<Problem>, Option<String>) {
+/// Finds problems with the connections to hosts; a problem that hosts share is reported once.
+pub(crate) fn problems(run: &Run) -> Vec<Problem> {
     let mut problems = Vec::new();
     let mut places = HashSet::new();
-    let mut unchecked = BTreeSet::new();
     for (play, planned) in run.each_play() {
         for scope in BeforePlay::of(run, play, planned).scopes() {
-            let problem = on_paper(&scope, &mut unchecked);
+            let problem = on_paper(&scope).or_else(|| unsupported(&scope, &play.directives));
             problems.extend(problem.filter(|problem| places.insert(problem.place.to_string())));
         }
     }
-    let names: Vec<String> = unchecked.iter().map(|name| format!("`{name}`")).collect();
-    let warning = (!names.is_empty()).then(|| format!("ignored: {}: host keys are always checked", names.join(", ")));
-    (problems, warning)
+    problems
 }
 
-/// Static check of the route to a host. Variables that cannot be rendered yet are checked during the run. `unchecked` gets the names of settings
-/// that ask to trust any host key.
-pub(super) fn on_paper(scope: &HostScope<'_>, unchecked: &mut BTreeSet<String>) -> Option<Problem> {
+/// Finds a connection, or a method of `become`, that quorate does not have and that a whole play uses on a host.
+fn unsupported(scope: &HostScope<'_>, play: &Directives) -> Option<Problem> {
+    let source = |name: &str, keyword: &Option<Node>| match scope.get(name) {
+        Some(Variable::Source(node)) => Some(Node::clone(&node)),
+        Some(_) => None,
+        None => keyword.clone(),
+    };
+    let refusal = |node: Node, check: fn(&str) -> Option<String>| {
+        let why = check(scope.render(&node).ok()?.as_str()?)?;
+        Some(Problem::new(&node.place, why))
+    };
+    let connection = source("ansible_connection", &play.connection);
+    if let Some(problem) = connection.and_then(|node| refusal(node, |name| is_local(name).err())) {
+        return Some(problem);
+    }
+    let becomes = match source("ansible_become", &play.r#become) {
+        Some(node) => boolean(&scope.render(&node).ok()?)?,
+        None => scope.run.options.r#become,
+    };
+    let method = source("ansible_become_method", &play.become_method).filter(|_| becomes)?;
+    refusal(method, |name| become_method(name).err())
+}
+
+/// Checks the variables for the route to a host. Those that cannot be rendered yet are checked during the run.
+fn on_paper(scope: &HostScope<'_>) -> Option<Problem> {
     for name in scope.names_that(is_of_connection) {
         if let Some(Variable::Source(node)) = scope.get(&name)
             && let Some(problem) = scope.run.templates.unreadable(&node)
@@ -49,8 +68,8 @@ pub(super) fn on_paper(scope: &HostScope<'_>, unchecked: &mut BTreeSet<String>) 
             return Some(problem);
         }
     }
-    let vars = rendered_variables(scope).filter_map(|(name, value)| Some((name, value.ok()?))).collect();
-    unchecked.extend(connection::unchecked(scope.host, &vars));
+    let vars =
+        rendered_variables(scope, &is_of_connection).filter_map(|(name, value)| Some((name, value.ok()?))).collect();
     let fault = connection::from_vars(scope.host, &vars).err()?;
     let place = match scope.get(&fault.key) {
         Some(Variable::Source(node)) => {

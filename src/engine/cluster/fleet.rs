@@ -13,7 +13,7 @@ use crate::engine::run::scope::{HostScope, Lists, PlayScope};
 use crate::inventory::{Node, Problem};
 use crate::modules::{AllGuards, Failure, Fleet, Kept};
 use crate::playbook::{Directives, Play, Scope, Variable};
-use crate::remote::{Become, Change, Probe, RemoteHost};
+use crate::remote::{Change, Probe};
 use crate::transport::BoxFuture;
 
 /// The hosts of a play at one point of it, with their variables. Each task has its own.
@@ -136,20 +136,16 @@ impl<'f> PlayFleet<'f> {
             connections.session_once(target, login).await
         };
         let session = session.map_err(|error| Failure::from(&error))?;
+        // What a task says with its own variables, such as `item`, cannot be said for other hosts.
+        let of_task = |pick| Ok(scope.keyword(self.chain, pick).unwrap_or_default());
+        let of_play = |pick| Ok(scope.keyword(self.chain.get(..1).unwrap_or_default(), pick).unwrap_or_default());
         let r#become = match self.engine.members.is_root(host).filter(|_| self.as_root) {
             Some(true) if session.login().is_none() => None,
-            Some(_) => {
-                Some(Become { user: "root".to_owned(), password: escalation::password(self.engine, &resolved.vars) })
-            }
-            // What a task says with its own variables, such as `item`, cannot be said for other hosts.
-            None => escalation::becomes(self.engine, &resolved.vars, |pick| {
-                Ok(scope.keyword(self.chain, pick).unwrap_or_default())
-            })?,
+            Some(_) => Some(escalation::to_root(self.engine, &resolved, of_task, of_play)),
+            None => escalation::becomes(self.engine, &resolved, of_task)?,
         };
-        let login = session.login();
-        let r#become = r#become.filter(|b| login.as_ref() != Some(&b.user));
         let sums = self.engine.connections.sums(host, &place);
-        Ok(Probe::new(RemoteHost::new(session).acting_as(r#become).remembering(sums).at(&place).staying(true)))
+        Ok(Probe::new(escalation::acting(session, r#become).remembering(sums).at(&place).staying(true)))
     }
 }
 

@@ -1,47 +1,129 @@
-//! The user that a task becomes on its host.
+//! The user that a task becomes on its host, and the program by which it does so.
 
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use secrecy::ExposeSecret as _;
 use serde_json::Value;
 
 use crate::engine::run::nodes::Pick;
+use crate::engine::run::reach::{Resolved, become_method};
 use crate::events::Fault;
-use crate::inventory::connection::ConnectionVars;
 use crate::modules::Failure;
 use crate::modules::arguments::boolean;
-use crate::remote::Become;
+use crate::playbook::template::text_of;
+use crate::remote::{Become, BecomeCommand, BecomeMethod, RemoteHost};
+use crate::transport::Session;
 
 use super::context::Engine;
+
+const ROOT: &str = "root";
+
+/// The user to become, and how.
+#[derive(Clone)]
+pub(crate) struct Escalation {
+    to: Become,
+    by: BecomeCommand,
+}
+
+/// How the last task on each host has become root, unless it has used sudo as usual. A task's own variables may say how, and the guard sees none
+/// of them.
+#[derive(Default)]
+struct WaysToRoot(Mutex<HashMap<String, Escalation>>);
 
 /// Returns the user to become, if any. The host's variables take precedence over play, blocks and task, as in Ansible; `keyword` returns the rendered
 /// value of a directive.
 ///
 /// # Errors
-/// A directive cannot be rendered, or it names a method other than sudo.
+/// A variable or directive cannot be rendered, or names a method that quorate does not have.
 pub(crate) fn becomes(
     engine: &Engine<'_>,
-    vars: &ConnectionVars,
+    resolved: &Resolved,
     keyword: impl Fn(Pick) -> Result<Option<Value>, Failure>,
-) -> Result<Option<Become>, Failure> {
-    let wanted = match vars.escalation.enabled {
+) -> Result<Option<Escalation>, Failure> {
+    let wanted = match resolved.vars.escalation.enabled {
         Some(enabled) => enabled,
         None => keyword(|d| d.r#become.as_ref())?.as_ref().and_then(boolean).unwrap_or(engine.run.options.r#become),
     };
     if !wanted {
         return Ok(None);
     }
-    if let Some(method) = keyword(|d| d.become_method.as_ref())?
-        && vars.escalation.method.is_none()
-        && method != "sudo"
-    {
-        return Err(Failure::new(Fault::Failed, format!("become_method {method} is not supported; only sudo is")));
+    match &resolved.become_fault {
+        Some(failure) => Err(failure.clone()),
+        None => escalation(engine, resolved, keyword).map(Some),
     }
-    let user = match &vars.escalation.user {
-        Some(user) => Some(user.clone()),
-        None => keyword(|d| d.become_user.as_ref())?.and_then(|value| value.as_str().map(ToOwned::to_owned)),
-    };
-    Ok(Some(Become { user: user.unwrap_or_else(|| "root".to_owned()), password: password(engine, vars) }))
 }
 
-/// Returns the password to become another user on that host.
-pub(crate) fn password(engine: &Engine<'_>, vars: &ConnectionVars) -> Option<secrecy::SecretString> {
-    vars.escalation.password.clone().or_else(|| engine.connections.become_password.clone())
+/// Returns how the guard becomes root on a host: as its last task did, or as the current task does, or as the play would. `of_task` and `of_play`
+/// return the values of directives.
+pub(crate) fn to_root(
+    engine: &Engine<'_>,
+    resolved: &Resolved,
+    of_task: impl Fn(Pick) -> Result<Option<Value>, Failure>,
+    of_play: impl Fn(Pick) -> Result<Option<Value>, Failure>,
+) -> Escalation {
+    let last = engine.kept.of::<WaysToRoot>().0.lock().get(&key(resolved)).cloned();
+    let known = last
+        .or_else(|| becomes(engine, resolved, of_task).ok().flatten().filter(|task| task.to.user == ROOT))
+        .or_else(|| escalation(engine, resolved, of_play).ok());
+    let (password, by) = match known {
+        Some(Escalation { to, by }) => (to.password, by),
+        None => (engine.connections.become_password.clone(), BecomeCommand::default()),
+    };
+    Escalation { to: Become { user: ROOT.to_owned(), password }, by }
+}
+
+/// Notes how a task becomes root, so that the guard can do the same.
+pub(crate) fn note_way_to_root(engine: &Engine<'_>, resolved: &Resolved, escalation: Option<&Escalation>) {
+    let Some(escalation) = escalation.filter(|escalation| escalation.to.user == ROOT) else { return };
+    let ways = engine.kept.of::<WaysToRoot>();
+    if escalation.by.is_usual() {
+        ways.0.lock().remove(&key(resolved));
+    } else {
+        ways.0.lock().insert(key(resolved), escalation.clone());
+    }
+}
+
+/// Returns the host at the end of a session, acting as the user to become. A login as that user needs no sudo, as in Ansible.
+pub(crate) fn acting(session: Arc<dyn Session>, escalation: Option<Escalation>) -> RemoteHost {
+    match escalation.filter(|escalation| session.login().as_ref() != Some(&escalation.to.user)) {
+        Some(Escalation { to, by }) => RemoteHost::new(session).acting_as(Some(to)).becoming_by(by),
+        None => RemoteHost::new(session),
+    }
+}
+
+fn key(resolved: &Resolved) -> String {
+    format!("{} {}", resolved.target.name, resolved.target.place())
+}
+
+/// Reads the user, the password and the program: from variables, else from directives, else from settings.
+fn escalation(
+    engine: &Engine<'_>,
+    resolved: &Resolved,
+    keyword: impl Fn(Pick) -> Result<Option<Value>, Failure>,
+) -> Result<Escalation, Failure> {
+    let (vars, settings) = (&resolved.vars.escalation, &engine.run.options.become_settings);
+    let first = |variable: &Option<String>, pick: Pick| match variable {
+        Some(text) => Ok::<_, Failure>(Some(text.clone())),
+        None => Ok(keyword(pick)?.filter(|value| !value.is_null()).as_ref().map(text_of)),
+    };
+    let mut by = BecomeCommand::default();
+    if let Some(name) = first(&vars.method, |d| d.become_method.as_ref())?.or_else(|| settings.method.clone()) {
+        by.method = become_method(&name).map_err(|why| Failure::new(Fault::Failed, why))?;
+    }
+    let (user, password, exe, flags, setting) = if by.method == BecomeMethod::Su {
+        by.prompts.clone_from(&vars.su.prompts);
+        (&vars.su.user, &vars.su.password, &vars.su.exe, &vars.su.flags, &settings.su)
+    } else {
+        by.folder.clone_from(&vars.folder);
+        (&vars.user, &vars.password, &vars.exe, &vars.flags, &settings.sudo)
+    };
+    by.exe = exe.clone().or_else(|| setting.exe.clone()).filter(|exe| !exe.is_empty());
+    by.flags = flags.clone().or_else(|| setting.flags.clone());
+    let user = first(user, |d| d.become_user.as_ref())?.filter(|user| !user.is_empty());
+    let password = password.clone().filter(|password| !password.expose_secret().is_empty());
+    let password = password.or_else(|| engine.connections.become_password.clone());
+    let password = password.filter(|password| !password.expose_secret().is_empty());
+    Ok(Escalation { to: Become { user: user.unwrap_or_else(|| ROOT.to_owned()), password }, by })
 }

@@ -13,6 +13,7 @@ use crate::inventory::connection::{self, ConnectionVars, Jump, SSH_ARGUMENTS, ss
 use crate::modules::Failure;
 use crate::modules::arguments::int;
 use crate::playbook::{Directives, Scope as _, Variable};
+use crate::remote::BecomeMethod;
 use crate::transport::{LoginOptions, SshArgumentText, Target};
 
 use super::options::Options;
@@ -25,15 +26,18 @@ pub(crate) struct Resolved {
     pub(crate) login: LoginOptions,
     /// Whether the host is this machine whatever plays and tasks say.
     pub(crate) is_local_in_inventory: bool,
+    /// Why a variable for `become` has no value. That matters only to tasks with `become`.
+    pub(crate) become_fault: Option<Failure>,
 }
 
 /// Resolves a host's connection. Variables take precedence over the directives of plays, blocks and tasks, as in Ansible.
 pub(crate) fn resolve(scope: &HostScope<'_>, chain: &[&Directives]) -> Result<Resolved, Failure> {
     let options = &scope.run.options;
-    let vars = variables(scope)?;
+    let (vars, become_fault) = variables(scope)?;
     let is_open = scope.get("ansible_connection").is_none() && !vars.local;
-    let is_local_in_task =
-        is_open && scope.keyword(chain, |d| d.connection.as_ref())?.is_some_and(|name| name == "local");
+    let named = if is_open { scope.keyword(chain, |d| d.connection.as_ref())? } else { None };
+    let is_local_in_task = named.as_ref().and_then(Value::as_str).map(is_local).transpose();
+    let is_local_in_task = is_local_in_task.map_err(|why| Failure::new(Fault::Failed, why))? == Some(true);
     let is_local_in_inventory = vars.local || (is_open && scope.run.inventory().is_implicit(scope.host));
     let user = scope.keyword(chain, |d| d.remote_user.as_ref())?;
     let user = user.as_ref().and_then(Value::as_str).or(options.user.as_deref());
@@ -55,7 +59,19 @@ pub(crate) fn resolve(scope: &HostScope<'_>, chain: &[&Directives]) -> Result<Re
         fallbacks: vars.fallbacks.iter().map(|jumps| route(jumps)).collect(),
         connect_timeout: vars.timeout.or(options.connect_timeout),
     };
-    Ok(Resolved { vars, target, login, is_local_in_inventory })
+    Ok(Resolved { vars, target, login, is_local_in_inventory, become_fault })
+}
+
+/// Returns whether the value of `connection` leads to this machine, or why quorate cannot use it.
+pub(crate) fn is_local(name: &str) -> Result<bool, String> {
+    connection::is_local(name)
+        .ok_or_else(|| format!("the connection `{name}` is not supported; quorate has `ssh` and `local`"))
+}
+
+/// Returns the method of `become` with this name, or why quorate cannot use it.
+pub(crate) fn become_method(name: &str) -> Result<BecomeMethod, String> {
+    BecomeMethod::named(name)
+        .ok_or_else(|| format!("the become method `{name}` is not supported; quorate has `sudo` and `su`"))
 }
 
 /// Returns the options of ssh(1) for a host. `--jump` comes before those of ansible.cfg, unless the host's variables name a route.
@@ -69,6 +85,11 @@ fn arguments(vars: &ConnectionVars, options: &Options) -> Vec<SshArgumentText> {
     for ((name, variable), setting) in SSH_ARGUMENTS.iter().zip(&vars.ssh_arguments).zip(&options.ssh_arguments) {
         let variable = variable.clone().map(|text| SshArgumentText { origin: (*name).to_owned(), text });
         all.extend(variable.or_else(|| setting.clone()));
+        // Ansible puts this option after `ssh_args`. Like the others, it does not apply to jump hosts.
+        if *name == "ansible_ssh_args" && !vars.checks_host_keys.unwrap_or(options.host_key_checking) {
+            let text = "-o StrictHostKeyChecking=accept-new".to_owned();
+            all.push(SshArgumentText { origin: "host_key_checking".to_owned(), text });
+        }
     }
     all
 }
@@ -118,29 +139,36 @@ pub(crate) fn sets_connection(directives: &Directives) -> bool {
     directives.connection.is_some() || directives.remote_user.is_some() || directives.port.is_some()
 }
 
-/// Returns the rendered connection variables of a host.
+/// Returns the rendered connection variables of a host, and why one for `become` cannot be rendered.
 ///
 /// # Errors
-/// A variable cannot be rendered or is not valid.
-fn variables(scope: &HostScope<'_>) -> Result<ConnectionVars, Failure> {
-    let mut vars = IndexMap::new();
-    for (name, value) in rendered_variables(scope) {
-        let value = value.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))?;
-        vars.insert(name, value);
+/// A variable for the login cannot be rendered, or a variable is not valid.
+fn variables(scope: &HostScope<'_>) -> Result<(ConnectionVars, Option<Failure>), Failure> {
+    let (mut vars, mut become_fault) = (IndexMap::new(), None);
+    for (name, value) in rendered_variables(scope, &is_of_connection) {
+        match value.map_err(|problem| Failure::new(Fault::Failed, problem.to_string())) {
+            Ok(value) => drop(vars.insert(name, value)),
+            Err(failure) if connection::is_of_become(&name) => become_fault = Some(failure),
+            Err(failure) => return Err(failure),
+        }
     }
-    connection::from_vars(scope.host, &vars).map_err(|fault| Failure::new(Fault::Input, fault.to_string()))
+    let vars =
+        connection::from_vars(scope.host, &vars).map_err(|fault| Failure::new(Fault::Input, fault.to_string()))?;
+    Ok((vars, become_fault))
 }
 
-/// Whether a variable may say how its host is reached.
+/// Whether a variable says how its host is reached, or how to become another user there.
 pub(crate) fn is_of_connection(name: &str) -> bool {
-    connection::is_meant_by(name) && !is_magic(name)
+    connection::is_of_login(name) || connection::is_of_become(name)
 }
 
+/// Returns the variables with these names, rendered. Facts are not among them: what a host says about itself must not change how it is reached.
 pub(crate) fn rendered_variables<'s>(
     scope: &'s HostScope<'_>,
+    is_wanted: &dyn Fn(&str) -> bool,
 ) -> impl Iterator<Item = (String, Result<Value, Problem>)> + 's {
     let without_facts = HostScope { with_facts: false, ..scope.clone() };
-    let names = without_facts.names_that(is_of_connection);
+    let names = without_facts.names_that(|name| is_wanted(name) && !is_magic(name));
     names.into_iter().map(move |name| {
         let value = match without_facts.get(&name) {
             Some(Variable::Data(value)) => Ok(value),
@@ -212,7 +240,7 @@ mod tests {
         let store = Store::default();
         store.learn("h1", json!({"ansible_port": 23, "x": 2}).as_object().unwrap());
         let scope = HostScope::new(&run, &store, "h1");
-        assert_eq!(variables(&scope).unwrap().port, Some(22));
+        assert_eq!(variables(&scope).unwrap().0.port, Some(22));
         let Some(crate::playbook::Variable::Ready(x)) = scope.get("x") else { panic!("not a fact") };
         assert_eq!(x.to_data(), 2);
     }

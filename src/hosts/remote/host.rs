@@ -1,5 +1,6 @@
 //! A host with a session, and the user to act as on it.
 
+mod ending;
 pub(super) mod job;
 mod resident;
 mod sudo;
@@ -10,15 +11,15 @@ use std::time::Duration;
 
 use secrecy::{ExposeSecret, SecretString};
 
-use super::{Fence, RemotePath, Sums};
-use crate::transport::{ExecError, LateOutput, Session};
+use super::{BecomeCommand, Fence, RemotePath, Sums};
+use crate::transport::{ExecError, LateOutput, LocalSession, Session, Target};
 
 /// The user to act as: `become`.
 #[derive(Clone, Debug)]
 pub struct Become {
     /// The user; `root` by default.
     pub user: String,
-    /// The password that sudo will ask for; without one, only `sudo -n` is used.
+    /// The password that sudo or su will ask for; without one, a question for it is a refusal.
     pub password: Option<SecretString>,
 }
 
@@ -27,6 +28,8 @@ pub struct Become {
 pub struct RemoteHost {
     pub(super) session: Arc<dyn Session>,
     pub(super) r#become: Option<Become>,
+    /// The program by which it becomes that user.
+    pub(super) become_command: Arc<BecomeCommand>,
     pub(super) environment: Vec<(String, String)>,
     /// The deadline for each command that does not set its own.
     pub(super) deadline: Duration,
@@ -46,6 +49,8 @@ pub struct RemoteHost {
     pub(super) told: Option<Arc<AtomicBool>>,
     /// Where the output of a child goes after its command has ended; otherwise the channel is closed.
     pub(super) late: Option<LateOutput>,
+    /// The text by which its commands are found, if they may have to be ended.
+    pub(super) mark: Option<String>,
 }
 
 /// Why a question to a host, or a change to it, failed.
@@ -64,13 +69,13 @@ pub enum RemoteError {
         /// The deadline.
         deadline: Duration,
     },
-    /// sudo refused.
+    /// sudo or su refused.
     Become {
         /// The host.
         host: String,
         /// The user to become.
         user: String,
-        /// sudo's words.
+        /// The program's words.
         detail: String,
     },
     /// The host carried it out, and it failed.
@@ -145,6 +150,7 @@ impl RemoteHost {
         Self {
             session,
             r#become: None,
+            become_command: Arc::default(),
             environment: Vec::new(),
             deadline,
             fence: None,
@@ -155,6 +161,7 @@ impl RemoteHost {
             stays: false,
             told: None,
             late: None,
+            mark: None,
         }
     }
 
@@ -163,6 +170,21 @@ impl RemoteHost {
     pub fn acting_as(mut self, r#become: Option<Become>) -> Self {
         self.r#become = r#become;
         self
+    }
+
+    /// Returns the host, which becomes another user by this command.
+    #[must_use]
+    pub fn becoming_by(mut self, command: BecomeCommand) -> Self {
+        self.become_command = Arc::new(command);
+        self
+    }
+
+    /// Returns this machine under the host's name, with the host's variables and mark, and as the user that runs quorate.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn on_this_machine(&self) -> Self {
+        let here = Self::new(Arc::new(LocalSession::new(self.name()))).at(Target::HERE);
+        Self { environment: self.environment.clone(), mark: self.mark.clone(), ..here }
     }
 
     /// Returns the host with these variables set for its commands.

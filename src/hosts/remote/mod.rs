@@ -1,5 +1,6 @@
 //! Questions to a host ([`Probe`]) and changes to it ([`Change`]), over a session.
 
+mod become_command;
 mod change;
 mod former;
 mod gate;
@@ -16,6 +17,7 @@ pub(crate) mod tests;
 mod transaction;
 mod wording;
 
+pub use become_command::{BecomeCommand, BecomeMethod};
 #[doc(hidden)]
 pub use change::Gate;
 pub use change::{Attributes, Change, Permit, UnitAction};

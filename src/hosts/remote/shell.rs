@@ -1,7 +1,7 @@
 //! The only file that assembles shell text: quoting, the command line for a host, become, and the frame that separates a command's own output from
 //! everything else.
 //!
-//! A command travels in two pieces. The command line for the login shell is always the same short loader (under sudo or not) and contains only a
+//! A command travels in two pieces. The command line for the login shell is always the same short loader (under sudo or su, or not) and contains only a
 //! nonce. The real text arrives on standard input between two marked lines, followed by the command's input. So neither `ps`, nor sudo's log of commands, nor the
 //! login shell's history sees arguments or environment before the program itself runs; a sudo that logs its input does, and quorate warns of it.
 //! A text that did not arrive whole is not run at all. Any login
@@ -23,7 +23,7 @@ use std::time::Duration;
 
 use rustix::rand::GetRandomFlags;
 
-use super::{Become, Fence};
+use super::{Become, BecomeCommand, BecomeMethod, Fence};
 use crate::transport::{Prompt, RESIDENT_AGE};
 
 /// The search path for our commands unless the task's environment sets one: root's default on Debian and Red Hat.
@@ -41,8 +41,11 @@ const LOADER: &str = concat!(
 /// What a loader prints if sudo has replaced its input by a pipe, which sudo does only to log it (sudoers(5), `log_input`).
 pub(super) const INPUT_IS_LOGGED: &str = "quorate: sudo logs the input";
 
-/// Runs sudo with one more argument for the loader: what the input is before sudo.
-const WITH_INPUT: &str = r#"exec "$@" "$(readlink /proc/self/fd/0 2>/dev/null)""#;
+/// One more argument for the loader: what the input is before sudo.
+const THE_INPUT: &str = "$(readlink /proc/self/fd/0 2>/dev/null)";
+
+/// How the question for a password ends in different languages.
+const COLONS: [&str; 5] = [":", " :", "\u{a0}:", "\u{202f}:", "："];
 
 /// Sets `$quorate_file` to the file of the program `$1`, and succeeds if that can be run.
 const CAN_RUN: &str = concat!(
@@ -110,6 +113,34 @@ pub(super) fn nonce() -> Option<String> {
     (filled == bits.len()).then(|| super::sink::hex(&bits))
 }
 
+/// The user to become, and how.
+#[derive(Clone, Copy)]
+pub(super) struct Acting<'a> {
+    pub(super) to: &'a Become,
+    pub(super) by: &'a BecomeCommand,
+}
+
+/// The search paths of commands on this machine.
+pub(super) struct Inherited {
+    /// The `PATH` of quorate itself, for an operator's commands.
+    own: String,
+    /// That path and the system's folders that it lacks, for quorate's own commands.
+    completed: String,
+}
+
+impl Inherited {
+    /// Returns the paths; `None` if quorate has no `PATH`.
+    pub(super) fn get() -> Option<&'static Self> {
+        static PATHS: LazyLock<Option<Inherited>> = LazyLock::new(|| {
+            let own = std::env::var("PATH").ok().filter(|path| !path.is_empty())?;
+            let lacking = SEARCH_PATH.split(':').filter(|folder| !own.split(':').any(|known| known == *folder));
+            let completed = std::iter::once(own.as_str()).chain(lacking).collect::<Vec<_>>().join(":");
+            Some(Inherited { own, completed })
+        });
+        PATHS.as_ref()
+    }
+}
+
 /// A program to run, with its environment, folder, deadline and fence.
 pub(super) struct Program<'a> {
     /// Program and arguments.
@@ -128,6 +159,12 @@ pub(super) struct Program<'a> {
     pub(super) brief: bool,
     /// The script in `argv`, if it is one of quorate's own.
     pub(super) script: Option<&'static str>,
+    /// The search paths, if it runs on this machine.
+    pub(super) inherited: Option<&'a Inherited>,
+    /// Whether it is an operator's command.
+    pub(super) is_operators: bool,
+    /// The text by which it is found, if it may have to be ended.
+    pub(super) mark: Option<&'a str>,
 }
 
 /// The two pieces of a command.
@@ -142,9 +179,9 @@ pub(super) struct Framed {
 
 impl Program<'_> {
     /// Why a shell cannot run this program, if it cannot.
-    pub(super) fn fault(&self, r#become: Option<&Become>) -> Option<String> {
-        if let Some(b) = r#become.filter(|b| b.user.is_empty() || b.user.contains(['\0', '\n'])) {
-            return Some(format!("{:?} is not a valid user to become", b.user));
+    pub(super) fn fault(&self, r#become: Option<Acting<'_>>) -> Option<String> {
+        if let Some(fault) = r#become.and_then(Acting::fault) {
+            return Some(fault);
         }
         if self.argv.first().is_none_or(|program| program.is_empty()) {
             return Some("no program given".to_owned());
@@ -158,12 +195,12 @@ impl Program<'_> {
     }
 
     /// The command for the login shell and the text that follows on standard input.
-    pub(super) fn framed(&self, r#become: Option<&Become>, nonce: &str) -> Framed {
+    pub(super) fn framed(&self, r#become: Option<Acting<'_>>, nonce: &str) -> Framed {
         framed(r#become, self.search_path(), &self.text(nonce), nonce, Input::Unchecked)
     }
 
     /// The two pieces of an operator's command that runs alone. A shell prints its end as a resident loader does, since a child may keep the channel open.
-    pub(super) fn framed_for_operator(&self, r#become: Option<&Become>, nonce: &str) -> Framed {
+    pub(super) fn framed_for_operator(&self, r#become: Option<Acting<'_>>, nonce: &str) -> Framed {
         let end = format!(r#"printf "%s-done %s+\n" {nonce} "$1""#);
         let watch = format!(
             r#"exec 3>&2 2>/dev/null; trap : HUP INT QUIT TERM; (exec "$@") 2>&3 3>&-; set -- $?; {end} >&3; {end}; exit "$1""#
@@ -226,7 +263,11 @@ impl Program<'_> {
 
     /// What the program finds when it starts.
     fn surroundings(&self, nonce: &str) -> String {
-        let mut text = format!("LC_ALL=C; export LC_ALL; PATH={}; export PATH\n", quote(SEARCH_PATH));
+        let (locale, search_path) = match self.inherited {
+            Some(paths) if self.is_operators && self.script.is_none() => ("", paths.own.as_str()),
+            paths => ("LC_ALL=C; export LC_ALL; ", paths.map_or(SEARCH_PATH, |paths| &paths.completed)),
+        };
+        let mut text = format!("{locale}PATH={}; export PATH\n{}", quote(search_path), marked(self.mark));
         for (name, value) in self.environment {
             text.push_str(&format!("{name}={}; export {name}\n", quote(value)));
         }
@@ -258,6 +299,11 @@ impl Program<'_> {
     }
 }
 
+/// Returns the line that gives the mark to a command, with the command's process ID.
+fn marked(mark: Option<&str>) -> String {
+    mark.map(|mark| format!("QUORATE_TASK={mark}:$$; export QUORATE_TASK\n")).unwrap_or_default()
+}
+
 /// Whether a resident loader can give a program this input: a shell's text holds every byte but NUL.
 pub(super) fn is_short(input: &[u8]) -> bool {
     input.len() <= LONGEST_INPUT && !input.contains(&0)
@@ -268,7 +314,7 @@ fn quoted(words: &[&str]) -> String {
 }
 
 /// A resident loader with its loop, for the login shell.
-pub(super) fn resident(r#become: Option<&Become>, nonce: &str) -> Framed {
+pub(super) fn resident(r#become: Option<Acting<'_>>, nonce: &str) -> Framed {
     let text = format!(
         "s={}\ncommand -v timeout >/dev/null 2>&1 && exec timeout -k {HOST_KILL_AFTER_S} {LOADER_LIMIT_S} /bin/sh -c \"quorate_limit=1; $s\" quorate\neval \"$s\"\n",
         quote(LOOP)
@@ -276,12 +322,26 @@ pub(super) fn resident(r#become: Option<&Become>, nonce: &str) -> Framed {
     framed(r#become, SEARCH_PATH, &text, nonce, Input::Checked)
 }
 
+/// A Python to start.
+pub(super) struct Interpreter<'a> {
+    /// Its program, or a command line such as `/usr/bin/env python3`.
+    pub(super) name: &'a str,
+    /// The search paths, if it runs on this machine.
+    pub(super) inherited: Option<&'a Inherited>,
+    /// The text by which it is found, if it may have to be ended.
+    pub(super) mark: Option<&'a str>,
+}
+
 /// A Python that runs this program, for the login shell. It sees the locale of the login, as under Ansible.
-pub(super) fn python(r#become: Option<&Become>, interpreter: &str, program: &str, nonce: &str) -> Framed {
+pub(super) fn python(r#become: Option<Acting<'_>>, python: &Interpreter<'_>, program: &str, nonce: &str) -> Framed {
+    let (locale, search_path) = python.inherited.map_or(("unset LC_ALL; ", SEARCH_PATH), |paths| ("", &paths.own));
+    // `timeout` gives it a process group of its own.
+    let group = python.mark.map(|_| format!("timeout {LOADER_LIMIT_S} ")).unwrap_or_default();
     let text = format!(
-        "unset LC_ALL; PATH={}; export PATH\nexec {} -u -c {}\n",
-        quote(SEARCH_PATH),
-        quote(interpreter),
+        "{locale}PATH={}; export PATH\n{}set -- {}\ncommand -v \"$1\" >/dev/null || set -- $1\nexec {group}\"$@\" -u -c {}\n",
+        quote(search_path),
+        marked(python.mark),
+        quote(python.name),
         quote(program)
     );
     framed(r#become, SEARCH_PATH, &text, nonce, Input::Checked)
@@ -294,25 +354,115 @@ enum Input {
     Unchecked,
 }
 
-fn framed(r#become: Option<&Become>, search_path: &str, text: &str, nonce: &str, input: Input) -> Framed {
-    let loader = |script: &str| format!("/bin/sh -c {} quorate {nonce}", quote(script));
+fn framed(r#become: Option<Acting<'_>>, search_path: &str, text: &str, nonce: &str, input: Input) -> Framed {
+    let script = match (r#become, input) {
+        (Some(_), Input::Checked) => format!(
+            r#"case $(readlink /proc/self/fd/0 2>/dev/null) in "$2"|"") ;; *) echo {INPUT_IS_LOGGED} >&2 ;; esac; {LOADER}"#
+        ),
+        _ => LOADER.to_owned(),
+    };
     let command = match r#become {
-        None => format!("exec {}", loader(LOADER)),
-        Some(b) if input == Input::Unchecked => format!("exec {} {}", sudo(b, search_path, nonce), loader(LOADER)),
-        Some(b) => {
-            let check = format!(
-                r#"case $(readlink /proc/self/fd/0 2>/dev/null) in "$2"|"") ;; *) echo {INPUT_IS_LOGGED} >&2 ;; esac"#
-            );
-            let loader = loader(&format!("{check}; {LOADER}"));
-            format!("exec /bin/sh -c {} quorate {} {loader}", quote(WITH_INPUT), sudo(b, search_path, nonce))
+        None => format!("exec {} {nonce}", loader(&script)),
+        Some(acting) if !acting.by.is_usual() => acting.own_command(&script, search_path, nonce, input),
+        Some(Acting { to, .. }) => {
+            let first = match input {
+                Input::Checked => format!("/bin/sh -c {} quorate ", quote(&format!(r#"exec "$@" "{THE_INPUT}""#))),
+                Input::Unchecked => String::new(),
+            };
+            format!("exec {first}{} {} {nonce}", sudo(to, search_path, nonce), loader(&script))
         }
     };
-    let prompt = r#become.map(|b| Prompt {
-        ask: b.password.as_ref().map(|_| question(nonce)).unwrap_or_default(),
-        reply: b.password.clone().unwrap_or_default(),
+    let prompt = r#become.map(|acting| Prompt {
+        ask: acting.questions(nonce),
+        reply: acting.to.password.clone().unwrap_or_default(),
         ready: format!("{nonce}-ready\n"),
     });
     Framed { command, text: format!("{nonce}-text\n{text}{nonce}-end\n").into_bytes(), prompt }
+}
+
+/// Returns the command line of a loader, without its nonce.
+fn loader(script: &str) -> String {
+    format!("/bin/sh -c {} quorate", quote(script))
+}
+
+impl Acting<'_> {
+    /// Returns why the user or the program cannot be given to a shell, if that is so.
+    fn fault(self) -> Option<String> {
+        let user = &self.to.user;
+        if user.is_empty()
+            || user.contains(['\0', '\n'])
+            || (self.by.method == BecomeMethod::Su && user.starts_with('-'))
+        {
+            return Some(format!("{user:?} is not a valid user to become"));
+        }
+        let texts = [&self.by.exe, &self.by.flags].into_iter().flatten();
+        let mut wrong = texts.filter(|text| text.contains('\0') || shlex::split(text).is_none());
+        wrong.next().map(|text| format!("{text:?} in `become_exe` or `become_flags` is not valid text for a shell"))
+    }
+
+    /// Returns the command line for su, or for a sudo with the operator's own program or options.
+    fn own_command(self, script: &str, search_path: &str, nonce: &str, input: Input) -> String {
+        let Self { to, by } = self;
+        let folder = by.folder.as_deref().map(|folder| format!("cd {} && ", quote(folder))).unwrap_or_default();
+        let exe = by.exe.as_deref().unwrap_or(by.method.name()).replace('\n', " ");
+        let before = if input == Input::Checked { THE_INPUT } else { "" };
+        let (call, arguments) = match by.method {
+            BecomeMethod::Su => {
+                let flags = by.flags.as_deref().unwrap_or_default().replace('\n', " ");
+                let call = format!(r#"{flags} "$1" -c "$2 $3 '{before}'""#);
+                (call, format!("{} {}", quote(&to.user), quote(&loader(script))))
+            }
+            BecomeMethod::Sudo => {
+                let ask = to.password.as_ref().map(|_| format!("-p {} ", quote(&question(nonce)))).unwrap_or_default();
+                let call = format!(r#"{} "$@" "{before}""#, self.sudo_flags());
+                (call, format!("{ask}-u {} {}", quote(&to.user), loader(&with_braces(script))))
+            }
+        };
+        let locale = if by.prompts.is_empty() { "LC_ALL=C " } else { "" };
+        let call = quote(&format!("{folder}{exe} {call}"));
+        format!("exec /usr/bin/env {locale}PATH={} /bin/sh -c {call} quorate {arguments} {nonce}", quote(search_path))
+    }
+
+    /// Returns the operator's options of sudo. There is no terminal, so sudo must read the password from its input, and must not ask if there is none.
+    fn sudo_flags(self) -> String {
+        let flags = self.by.flags.as_deref().unwrap_or("-H -S -n").replace('\n', " ");
+        let words = shlex::split(&flags).unwrap_or_default();
+        if self.to.password.is_none() {
+            let is_said = words.iter().any(|word| matches!(word.as_str(), "-n" | "--non-interactive"));
+            return if is_said { flags } else { format!("{flags} -n") };
+        }
+        let mut words: Vec<String> = words.into_iter().filter_map(interactive).collect();
+        if !words.iter().any(|word| matches!(word.as_str(), "-S" | "--stdin")) {
+            words.push("-S".to_owned());
+        }
+        words.iter().map(|word| quote(word)).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns the questions for the password that the program may ask, one on each line.
+    fn questions(self, nonce: &str) -> String {
+        match self.by.method {
+            BecomeMethod::Sudo => self.to.password.as_ref().map(|_| question(nonce)).unwrap_or_default(),
+            BecomeMethod::Su if self.by.prompts.is_empty() => "Password:".to_owned(),
+            BecomeMethod::Su => {
+                let words = self.by.prompts.iter().flat_map(|word| [word.clone(), word.to_lowercase()]);
+                let questions = words.flat_map(|word| COLONS.map(|colon| format!("{word}{colon}")));
+                questions.collect::<Vec<_>>().join("\n")
+            }
+        }
+    }
+}
+
+/// Returns an option of sudo without the part that forbids questions; `None` if nothing is left.
+fn interactive(word: String) -> Option<String> {
+    let letters = word.strip_prefix('-').filter(|letters| letters.chars().all(|letter| "AbBEHiknPsS".contains(letter)));
+    let word = if letters.is_some() { word.replace('n', "") } else { word };
+    (!matches!(word.as_str(), "-" | "--non-interactive")).then_some(word)
+}
+
+/// Writes the loader's variables with braces. `sudo -i` and `sudo -s` give the command to a shell, and escape braces but not `$` for it.
+fn with_braces(script: &str) -> String {
+    let names = ["1", "2", "l", "n", "s"];
+    names.iter().fold(script.to_owned(), |script, name| script.replace(&format!("${name}"), &format!("${{{name}}}")))
 }
 
 /// `sudo -n` without a password. With one, `-k` makes sure that sudo asks for it.

@@ -104,6 +104,10 @@ impl State {
             }
             None => self.noise = Some(noise),
         }
+        // The command may wait for an answer to these bytes before it prints more.
+        if let Poll::Ready(Err(error)) = self.drain(cx) {
+            return Poll::Ready(Err(error));
+        }
         Poll::Ready(Ok(bytes.len()))
     }
 }

@@ -1,7 +1,7 @@
-//! sudo's question on standard error, answered on standard input; its prompt is random, so that it can't be guessed.
+//! The question of sudo or su on standard error, answered on standard input. sudo's prompt is random, so that it can't be guessed.
 
 use memchr::memmem;
-use secrecy::SecretString;
+use secrecy::{ExposeSecret as _, SecretString};
 
 use super::session::Prompt;
 
@@ -14,7 +14,7 @@ pub(crate) enum Cue {
     Ready,
 }
 
-/// The question arrived a second time: the reply was wrong.
+/// The question arrived a second time, so the reply was wrong, or there is no reply.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct AskedAgain;
 
@@ -29,7 +29,8 @@ pub(crate) struct Dialogue {
 
 #[derive(Debug)]
 struct Marks {
-    ask: Vec<u8>,
+    /// The forms that the question may have.
+    ask: Vec<String>,
     ready: Vec<u8>,
     reply: Option<SecretString>,
 }
@@ -37,8 +38,11 @@ struct Marks {
 impl Dialogue {
     /// Returns the dialogue for one command; without a prompt it searches for nothing.
     pub(crate) fn new(prompt: Option<Prompt>) -> Self {
-        let marks =
-            prompt.map(|p| Marks { ask: p.ask.into_bytes(), ready: p.ready.into_bytes(), reply: Some(p.reply) });
+        let marks = prompt.map(|prompt| Marks {
+            ask: prompt.ask.lines().map(str::to_owned).collect(),
+            ready: prompt.ready.into_bytes(),
+            reply: Some(prompt.reply).filter(|reply| !reply.expose_secret().is_empty()),
+        });
         Self { marks, held: Vec::new() }
     }
 
@@ -60,11 +64,11 @@ impl Dialogue {
         let mut cues = Vec::new();
         self.held.extend_from_slice(bytes);
         while let Some(marks) = &mut self.marks {
-            let ask = find(&self.held, &marks.ask);
+            let ask = marks.ask.iter().filter_map(|ask| Some((find(&self.held, ask.as_bytes())?, ask.len()))).min();
             let ready = find(&self.held, &marks.ready);
             let (at, length, is_ready) = match (ask, ready) {
-                (Some(a), Some(r)) if r < a => (r, marks.ready.len(), true),
-                (Some(a), _) => (a, marks.ask.len(), false),
+                (Some((a, _)), Some(r)) if r < a => (r, marks.ready.len(), true),
+                (Some((a, length)), _) => (a, length, false),
                 (None, Some(r)) => (r, marks.ready.len(), true),
                 (None, None) => break,
             };
@@ -77,7 +81,8 @@ impl Dialogue {
                 cues.push(Cue::Reply(marks.reply.take().ok_or(AskedAgain)?));
             }
         }
-        let keep = self.marks.as_ref().map_or(0, |m| tail(&self.held, &m.ask).max(tail(&self.held, &m.ready)));
+        let all = self.marks.iter().flat_map(|m| m.ask.iter().map(String::as_bytes).chain([m.ready.as_slice()]));
+        let keep = all.map(|mark| tail(&self.held, mark)).max().unwrap_or(0);
         out.extend(self.held.drain(..self.held.len().saturating_sub(keep)));
         Ok(cues)
     }

@@ -142,6 +142,11 @@ impl Resident {
         memchr::memmem::find(&self.channel.ear.first_words(), text.as_bytes()).is_some()
     }
 
+    /// Returns what sudo, su or the login shell has printed at the start.
+    pub(crate) fn first_words(&self) -> Vec<u8> {
+        self.channel.ear.first_words()
+    }
+
     /// Returns the channel of a command that has ended, on which a child may print more.
     pub(crate) fn into_lingering(self) -> Lingering {
         self.channel

@@ -35,6 +35,24 @@ const MOST_ROUTES: usize = 4;
 /// `ansible_`.
 pub const SSH_ARGUMENTS: [&str; 3] = ["ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"];
 
+/// The variables that say how a host is reached, without `ansible_` or `ansible_ssh_`.
+const OF_LOGINS: [&str; 14] = [
+    "args",
+    "become",
+    "common_args",
+    "connection",
+    "extra_args",
+    "host",
+    "host_key_checking",
+    "pass",
+    "password",
+    "port",
+    "private_key_file",
+    "sshpass_prompt",
+    "timeout",
+    "user",
+];
+
 /// The longest connect timeout that is accepted as intended: one hour.
 const LONGEST_TIMEOUT_S: u64 = 3600;
 
@@ -67,6 +85,8 @@ pub struct ConnectionVars {
     pub timeout: Option<Duration>,
     /// The user to become, and how.
     pub escalation: Escalation,
+    /// `ansible_host_key_checking`
+    pub checks_host_keys: Option<bool>,
 }
 
 /// The `become` variables; the play and the command line decide about those that are not set.
@@ -74,12 +94,35 @@ pub struct ConnectionVars {
 pub struct Escalation {
     /// `ansible_become`
     pub enabled: Option<bool>,
-    /// `ansible_become_user`
+    /// `ansible_sudo_user`, or `ansible_become_user`
     pub user: Option<String>,
-    /// `ansible_become_password`
+    /// `ansible_sudo_pass`, or `ansible_become_password`
     pub password: Option<SecretString>,
-    /// `ansible_become_method`; only `sudo` is supported.
+    /// `ansible_become_method`, as it is written.
     pub method: Option<String>,
+    /// `ansible_sudo_exe`, or `ansible_become_exe`
+    pub exe: Option<String>,
+    /// `ansible_sudo_flags`, or `ansible_become_flags`
+    pub flags: Option<String>,
+    /// `ansible_sudo_chdir`
+    pub folder: Option<String>,
+    /// The values that count instead if the method is su.
+    pub su: SuVars,
+}
+
+/// The `become` variables for su.
+#[derive(Debug, Default)]
+pub struct SuVars {
+    /// `ansible_su_user`, or `ansible_become_user`
+    pub user: Option<String>,
+    /// `ansible_su_pass`, or `ansible_become_password`
+    pub password: Option<SecretString>,
+    /// `ansible_su_exe`, or `ansible_become_exe`
+    pub exe: Option<String>,
+    /// `ansible_su_flags`, or `ansible_become_flags`
+    pub flags: Option<String>,
+    /// `ansible_su_prompt_l10n`
+    pub prompts: Vec<String>,
 }
 
 /// A connection variable that can't be used.
@@ -104,15 +147,30 @@ pub fn is_meant_by(name: &str) -> bool {
     name.starts_with("ansible_") || name.starts_with(FALLBACK)
 }
 
+/// Returns whether [`from_vars`] reads a variable for the login.
+#[must_use]
+#[doc(hidden)]
+pub fn is_of_login(name: &str) -> bool {
+    let rest = name.strip_prefix("ansible_ssh_").or_else(|| name.strip_prefix("ansible_"));
+    rest.is_some_and(|rest| OF_LOGINS.contains(&rest)) || name.starts_with(FALLBACK)
+}
+
+/// Returns whether a variable matters only to tasks with `become`.
+#[must_use]
+#[doc(hidden)]
+pub fn is_of_become(name: &str) -> bool {
+    let rest = ["ansible_become_", "ansible_sudo_", "ansible_su_"].iter().find_map(|start| name.strip_prefix(start));
+    matches!(rest, Some("method" | "user" | "pass" | "password" | "exe" | "flags" | "chdir" | "prompt_l10n"))
+}
+
 /// Reads the connection variables of a host; `vars` are its merged variables with their templates rendered.
 ///
 /// # Errors
-/// The first variable that is invalid, or that asks for something that quorate does not support: another connection or become
-/// method, or an SSH option that `ssh` refuses too.
+/// The first variable that is invalid, or that asks for something that quorate does not support: another connection, or
+/// an SSH option that `ssh` refuses too.
 pub fn from_vars(host: &str, vars: &IndexMap<String, Value>) -> Result<ConnectionVars, ConnectionFault> {
     let reader = VariablesReader { host, vars };
     let local = reader.local()?;
-    reader.host_key_checks()?;
     let arguments = reader.arguments()?;
     Ok(ConnectionVars {
         address: reader.address(local)?,
@@ -128,16 +186,29 @@ pub fn from_vars(host: &str, vars: &IndexMap<String, Value>) -> Result<Connectio
         fallbacks: reader.fallbacks()?,
         timeout: reader.timeout()?.or_else(|| arguments.timeout.as_deref().and_then(seconds)),
         escalation: reader.escalation()?,
+        checks_host_keys: reader.host_key_checks()?.map(|(_, checks)| checks),
     })
 }
 
-/// Returns the settings in a host's variables that ask to trust any host key. They are never obeyed.
+/// Returns the settings in a host's variables that ask to trust any host key. They make quorate accept a key that it does not know yet.
 #[must_use]
 pub fn unchecked(host: &str, vars: &IndexMap<String, Value>) -> Vec<String> {
     let reader = VariablesReader { host, vars };
-    let off = reader.host_key_checks().ok().flatten().map(str::to_owned);
+    let off = reader.host_key_checks().ok().flatten().filter(|(_, checks)| !checks).map(|(key, _)| key.to_owned());
     let options = reader.arguments().map(|arguments| arguments.unchecked).unwrap_or_default();
     off.into_iter().chain(options).collect()
+}
+
+/// Returns whether a connection with this name leads to this machine; `None` if quorate does not have it.
+#[must_use]
+#[doc(hidden)]
+pub fn is_local(connection: &str) -> Option<bool> {
+    let short = connection.strip_prefix("ansible.builtin.").or_else(|| connection.strip_prefix("ansible.legacy."));
+    match short.unwrap_or(connection) {
+        "local" => Some(true),
+        "ssh" | "smart" | "paramiko" | "paramiko_ssh" => Some(false),
+        _ => None,
+    }
 }
 
 /// Replaces a leading `~/` with the home folder; a relative path stays relative.
@@ -186,21 +257,18 @@ impl<'v> VariablesReader<'v> {
 
     fn local(&self) -> Result<bool, ConnectionFault> {
         let Some((key, value)) = self.last_set(&["ansible_connection"]) else { return Ok(false) };
-        match self.text(key, value)?.as_str() {
-            "local" | "ansible.builtin.local" => Ok(true),
-            "ssh" | "smart" | "paramiko" | "paramiko_ssh" | "ansible.builtin.ssh" => Ok(false),
-            other => {
-                let message = format!("connection `{}` is not supported", names::visible(other));
-                Err(ConnectionFault { help: Some("supported: `ssh`, `local`".into()), ..self.fault(key, message) })
-            }
-        }
+        let name = self.text(key, value)?;
+        is_local(&name).ok_or_else(|| {
+            let message = format!("connection `{}` is not supported", names::visible(&name));
+            ConnectionFault { help: Some("supported: `ssh`, `local`".into()), ..self.fault(key, message) }
+        })
     }
 
-    /// Returns the variable that turns the checks of host keys off, if one does.
-    fn host_key_checks(&self) -> Result<Option<&'static str>, ConnectionFault> {
+    /// Returns the variable that turns the checks of host keys on or off, with its value.
+    fn host_key_checks(&self) -> Result<Option<(&'static str, bool)>, ConnectionFault> {
         let keys = ["ansible_host_key_checking", "ansible_ssh_host_key_checking"];
         let Some((key, value)) = self.last_set(&keys) else { return Ok(None) };
-        Ok((!self.truth(key, value)?).then_some(key))
+        Ok(Some((key, self.truth(key, value)?)))
     }
 
     fn address(&self, local: bool) -> Result<String, ConnectionFault> {
@@ -314,28 +382,48 @@ impl<'v> VariablesReader<'v> {
             Some((key, value)) => Some(self.truth(key, value)?),
             None => None,
         };
-        self.accept_only(&["ansible_become_exe", "ansible_sudo_exe"], &["sudo"])?;
-        self.accept_only(&["ansible_become_flags", "ansible_sudo_flags"], &["", "-H -S -n", "-H -S"])?;
+        let su = SuVars {
+            user: self.become_user(&["ansible_become_user", "ansible_su_user"])?,
+            password: self.secret(&["ansible_become_password", "ansible_become_pass", "ansible_su_pass"])?,
+            exe: self.last_text(&["ansible_become_exe", "ansible_su_exe"])?,
+            flags: self.last_text(&["ansible_become_flags", "ansible_su_flags"])?,
+            prompts: self.list("ansible_su_prompt_l10n")?,
+        };
         Ok(Escalation {
             enabled,
-            user: self.user(&["ansible_become_user", "ansible_sudo_user"])?,
+            user: self.become_user(&["ansible_become_user", "ansible_sudo_user"])?,
             password: self.secret(&["ansible_become_password", "ansible_become_pass", "ansible_sudo_pass"])?,
-            method: self.accept_only(&["ansible_become_method"], &["sudo", "ansible.builtin.sudo"])?,
+            method: self.last_text(&["ansible_become_method"])?,
+            exe: self.last_text(&["ansible_become_exe", "ansible_sudo_exe"])?,
+            flags: self.last_text(&["ansible_become_flags", "ansible_sudo_flags"])?,
+            folder: self.last_text(&["ansible_sudo_chdir"])?.filter(|folder| !folder.is_empty()),
+            su,
         })
     }
 
-    /// Reads a value that must be one of a few.
-    fn accept_only(&self, keys: &[&'static str], values: &[&str]) -> Result<Option<String>, ConnectionFault> {
-        let Some((key, value)) = self.last_set(keys) else { return Ok(None) };
-        let text = self.text(key, value)?;
-        if values.contains(&text.as_str()) {
-            return Ok(Some(text));
+    /// Reads the user to become; an empty name means root.
+    fn become_user(&self, keys: &[&'static str]) -> Result<Option<String>, ConnectionFault> {
+        match self.last_text(keys)?.as_deref() {
+            Some("") => Ok(Some("root".to_owned())),
+            _ => self.user(keys),
         }
-        let message = format!("`{}` is not supported", names::visible(&text));
-        let values: Vec<String> =
-            values.iter().filter(|value| !value.is_empty()).map(|value| format!("`{value}`")).collect();
-        let help = format!("supported: {}", values.join(", "));
-        Err(ConnectionFault { help: Some(help), ..self.fault(key, message) })
+    }
+
+    fn last_text(&self, keys: &[&'static str]) -> Result<Option<String>, ConnectionFault> {
+        self.last_set(keys).map(|(key, value)| self.text(key, value)).transpose()
+    }
+
+    /// Reads a list of texts, or a text with commas.
+    fn list(&self, key: &'static str) -> Result<Vec<String>, ConnectionFault> {
+        let mut items: Vec<String> = match self.last_set(&[key]) {
+            None => Vec::new(),
+            Some((_, Value::Array(items))) => {
+                items.iter().map(|item| self.text(key, item)).collect::<Result<_, _>>()?
+            }
+            Some((_, value)) => self.text(key, value)?.split(',').map(|item| item.trim().to_owned()).collect(),
+        };
+        items.retain(|item| !item.is_empty());
+        Ok(items)
     }
 
     /// Reads a bool, or one of the words that Ansible accepts for it (ansible-core 2.21, `convert_bool.py`).

@@ -136,13 +136,19 @@ const CONNECTION_KEYS: [&str; 44] = [
     "ansible_network_os",
 ];
 
+/// Whether a variable is one of those for su or sudo alone.
+fn is_of_method(key: &str) -> bool {
+    let rest = key.strip_prefix("ansible_su_").or_else(|| key.strip_prefix("ansible_sudo_"));
+    matches!(rest, Some("user" | "pass" | "exe" | "flags" | "chdir" | "prompt_l10n"))
+}
+
 /// Refuses a misspelt connection variable: `ansbile_user` would silently log in as a different user.
 ///
 /// It only refuses names that begin with `ans` and are at most two typing errors away, and only with a value that a connection
 /// variable could have, so `ansible_users: [...]` remains a variable of the operator's own.
 pub(crate) fn check_key(key: &str, key_place: &Place, value: &Node) -> Result<(), Problem> {
     let scalar = !matches!(value.value, NodeValue::Sequence(_) | NodeValue::Mapping(_));
-    if !key.starts_with("ans") || !scalar || CONNECTION_KEYS.contains(&key) {
+    if !key.starts_with("ans") || !scalar || CONNECTION_KEYS.contains(&key) || is_of_method(key) {
         return Ok(());
     }
     let near: Vec<&str> =

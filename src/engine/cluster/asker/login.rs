@@ -10,14 +10,14 @@ use crate::remote::Probe;
 use super::Asker;
 
 impl Asker<'_> {
-    /// Returns access to the host as root, or the refusal of sudo. sudo is asked once a play, since it logs each refusal.
+    /// Returns access to the host as root, or the refusal of sudo or su. They are asked once a play, since they log each refusal.
     pub(crate) async fn root(&self, host: &str) -> Result<Result<Probe, Failure>, Failure> {
         let probe = self.fleet.reach(host).await?;
         let members = &self.engine().members;
         if probe.host().user().is_none() || self.acting().reach(host).await?.host().user() == Some("root") {
             return Ok(Ok(probe));
         }
-        let key = (host.to_owned(), probe.host().place().to_owned());
+        let key = (host.to_owned(), probe.identity());
         let known = members.state().roots.get(&key).cloned();
         let answer = match known {
             Some(answer) => answer,

@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 use crate::engine::check::{role_files, turns};
 use crate::engine::cluster::{gates, locking};
 use crate::engine::live::connections::NoSession;
-use crate::engine::live::escalation::becomes;
+use crate::engine::live::escalation;
 use crate::engine::run::interrupt::StopRequest;
 use crate::engine::run::reach::{Resolved, resolve};
 use crate::engine::run::scope::HostScope;
@@ -124,7 +124,9 @@ impl PreparedTask<'_> {
         }
         let given_paths = host_paths::settle(self.row, &mut args, &access.probe).await?;
         let options = &self.engine.run.options;
-        let fleet = CallFleet::new(self, scope, &access.members_on).with_permit(self.permit(mode));
+        let fleet = CallFleet::new(self, scope, &access.members_on)
+            .with_permit(self.permit(mode))
+            .ending(access.change.as_ref());
         let call = Call {
             host: scope.host,
             module: &self.task.module,
@@ -179,29 +181,31 @@ impl PreparedTask<'_> {
         let place = resolved.target.place();
         let is_local = resolved.target.local;
         let session = self.session(host, &resolved, attempts.number).await?;
-        let r#become = becomes(engine, &resolved.vars, |pick| self.keyword(scope, pick))?;
-        // A login as that user needs no sudo, as in Ansible.
-        let r#become = r#become.filter(|to| session.login().as_ref() != Some(&to.user));
-        let fence = engine.locks.fence(host, &place, r#become.as_ref().map(|to| to.user.as_str()), engine.run_id());
+        let r#become = escalation::becomes(engine, &resolved, |pick| self.keyword(scope, pick))?;
+        escalation::note_way_to_root(engine, &resolved, r#become.as_ref());
+        let remote = escalation::acting(session, r#become);
+        let fence = engine.locks.fence(host, &place, remote.user(), engine.run_id());
+        let has_limit = self.async_limit(scope)?.is_some();
         let play = self.written_play;
-        let remote = RemoteHost::new(session)
-            .acting_as(r#become)
+        let remote = remote
             .with_environment(self.environment(scope)?)
             .remembering(engine.connections.sums(host, &place))
             .at(&place)
             .keeping_late_output(attempts.late.clone())
             .staying(play.pre_tasks.len() + play.tasks.len() + play.post_tasks.len() > 1)
             .starting_in(if is_local { local_folder(scope) } else { None });
-        let change = self
-            .permit(mode)
-            .map(|permit| Change::new(remote.clone().fenced(fence).noting(&attempts.has_acted), permit));
+        let change = self.permit(mode).map(|permit| {
+            Change::new(remote.clone().fenced(fence).marking(has_limit).noting(&attempts.has_acted), permit)
+        });
         Ok(Access { probe: Probe::new(remote), change, members_on: self.members_on(host, &resolved) })
     }
 
-    /// Returns how the task reaches a host. The task's own variables apply to its own host; a delegate has its own variables.
+    /// Returns how the task reaches a host. A delegate has its own variables, and those of the task.
     pub(super) fn connection_of(&self, scope: &HostScope<'_>, host: &str) -> Result<Resolved, Failure> {
-        let of_delegate = self.fleet.scope(host);
-        resolve(if host == scope.host { scope } else { &of_delegate }, self.chain)
+        if host == scope.host {
+            return resolve(scope, self.chain);
+        }
+        resolve(&HostScope { host, ..scope.clone() }, self.chain)
     }
 
     /// Returns the host whose members the task may stop. A task whose own connection leads to this machine has nothing to do with those on its host.

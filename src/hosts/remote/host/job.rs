@@ -13,7 +13,7 @@ use crate::transport::{Drain, Exec, ExecError, ExitStatus, Lingering, Output, St
 
 /// How much standard output is kept by default; what a module registers or shows is far below it.
 pub(in crate::remote) const OUTPUT_CAP: usize = 1024 * 1024;
-/// How much standard error is kept.
+/// How much standard error is kept by default.
 const STDERR_CAP: usize = 256 * 1024;
 /// What a login shell, a banner or sudo's lecture may print before the command itself starts.
 pub(in crate::remote) const NOISE_CAP: usize = 64 * 1024;
@@ -66,7 +66,7 @@ impl Ran {
 }
 
 /// A host's text on one line; characters that would control a terminal are shown as escapes.
-fn one_line(bytes: &[u8]) -> String {
+pub(in crate::remote) fn one_line(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
     let line = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<_>>().join("; ");
     line.chars().map(|c| if c.is_control() { c.escape_default().to_string() } else { c.to_string() }).collect()
@@ -81,6 +81,8 @@ pub(in crate::remote) struct Job<'a> {
     pub(in crate::remote) stdin: Stdin,
     pub(in crate::remote) deadline: Option<Duration>,
     pub(in crate::remote) cap: usize,
+    /// How much standard error is kept.
+    pub(in crate::remote) error_cap: usize,
     /// Whether it is an operator's command, which may leave something behind that keeps printing.
     pub(in crate::remote) alone: bool,
     /// Whether it is a script that ends by itself, since it only asks the kernel about names. It then needs no time limit on the host.
@@ -99,6 +101,7 @@ impl<'a> Job<'a> {
             stdin: Stdin::Empty,
             deadline: None,
             cap: OUTPUT_CAP,
+            error_cap: STDERR_CAP,
             alone: false,
             brief: false,
             script: None,
@@ -172,9 +175,9 @@ impl RemoteHost {
 
     async fn perform_once(&self, job: Job<'_>) -> Result<Ran, RemoteError> {
         let stdout = Drain::Capture { cap: job.cap.saturating_add(NOISE_CAP) };
-        let (act, cap) = (job.act, job.cap);
+        let (act, cap, error_cap) = (job.act, job.cap, job.error_cap);
         let (nonce, output) = self.exec(job, |_| stdout).await?;
-        let mut ran = self.own(act, &nonce, output)?;
+        let mut ran = self.own(act, &nonce, output, error_cap)?;
         let Some(own) = after(&ran.stdout, &format!("{nonce}-start\n")) else {
             return Err(self.answer(act, "the login shell printed too much before the command's own output"));
         };
@@ -189,7 +192,7 @@ impl RemoteHost {
         job: Job<'_>,
         sink: Sink,
     ) -> Result<(Ran, u64, String), RemoteError> {
-        let act = job.act;
+        let (act, error_cap) = (job.act, job.error_cap);
         let mut handle: Option<SinkHandle> = None;
         let ended = self
             .exec(job, |nonce| {
@@ -207,7 +210,7 @@ impl RemoteHost {
             return Err(error);
         }
         let (nonce, output) = ended?;
-        let ran = self.own(act, &nonce, output)?;
+        let ran = self.own(act, &nonce, output, error_cap)?;
         let Some(handle) = handle else { return Err(self.answer(act, "no output was requested")) };
         let finished = handle.finish().await;
         let (bytes, sha256) = finished.map_err(|error| too_many(&handle).unwrap_or_else(|| self.local(&error)))?;
@@ -228,27 +231,30 @@ impl RemoteHost {
             fence,
             brief: job.brief,
             script: job.script,
+            inherited: self.inherited(),
+            is_operators: job.alone,
+            mark: self.mark.as_deref(),
         };
-        if let Some(fault) = program.fault(self.r#become.as_ref()) {
+        if let Some(fault) = program.fault(self.acting()) {
             return Err(self.refused(job.act, fault));
         }
         self.tells();
-        let stdout = stdout(&nonce);
+        let (stdout, error_cap) = (stdout(&nonce), job.error_cap + NOISE_CAP);
         let told_path = program.environment.iter().any(|(name, _)| name == "PATH");
         let short = match &job.stdin {
             Stdin::Empty => Some(&[][..]),
             Stdin::Bytes(bytes) => Some(bytes.as_slice()).filter(|bytes| shell::is_short(bytes)),
             Stdin::Stream(_) => None,
         };
-        let fits = !told_path && (!job.alone || short.is_some_and(<[u8]>::is_empty));
+        let fits = !told_path && self.mark.is_none() && (!job.alone || short.is_some_and(<[u8]>::is_empty));
         if let (Some(input), Drain::Capture { cap }, true) = (short, &stdout, fits) {
-            let caps = [*cap, STDERR_CAP + NOISE_CAP];
+            let caps = [*cap, error_cap];
             let input = (!job.alone).then_some(input);
             if let Some(answer) = self.ask_resident(&program, input, &nonce, caps).await {
                 return answer.map(|output| (nonce, output)).map_err(|error| self.of_exec(error, job.act, deadline));
             }
         }
-        let ran = self.exec_alone(&program, job.stdin, stdout, job.alone, &nonce).await;
+        let ran = self.exec_alone(&program, job.stdin, stdout, error_cap, &nonce).await;
         let output = ran.map_err(|error| self.of_exec(error, job.act, deadline))?;
         if let Some(start) = memmem::find(&output.stderr, format!("{nonce}-start\n").as_bytes()) {
             self.note_run_alone();
@@ -263,22 +269,22 @@ impl RemoteHost {
         program: &Program<'_>,
         stdin: Stdin,
         stdout: Drain,
-        is_operators: bool,
+        error_cap: usize,
         nonce: &str,
     ) -> Result<Output, ExecError> {
         let caps = match stdout {
-            Drain::Capture { cap } if is_operators => Some([cap, STDERR_CAP + NOISE_CAP]),
+            Drain::Capture { cap } if program.is_operators => Some([cap, error_cap]),
             _ => None,
         };
         let framed = match caps {
-            Some(_) => program.framed_for_operator(self.r#become.as_ref(), nonce),
-            None => program.framed(self.r#become.as_ref(), nonce),
+            Some(_) => program.framed_for_operator(self.acting(), nonce),
+            None => program.framed(self.acting(), nonce),
         };
         let exec = Exec {
             command: framed.command,
             stdin: before(framed.text, stdin),
             stdout,
-            stderr: Drain::Capture { cap: STDERR_CAP + NOISE_CAP },
+            stderr: Drain::Capture { cap: error_cap },
             deadline: program.deadline,
             prompt: framed.prompt,
         };
@@ -299,7 +305,7 @@ impl RemoteHost {
     }
 
     /// The command's own part of standard error; an error if the command never started.
-    fn own(&self, act: &str, nonce: &str, output: Output) -> Result<Ran, RemoteError> {
+    fn own(&self, act: &str, nonce: &str, output: Output, cap: usize) -> Result<Ran, RemoteError> {
         let Some(own) = after(&output.stderr, &format!("{nonce}-start\n")) else {
             return Err(self.not_started(act, nonce, &output));
         };
@@ -309,12 +315,12 @@ impl RemoteHost {
         if let Some(fence) = self.fence.as_ref().filter(|_| own == format!("{nonce}-fenced\n").as_bytes()) {
             return Err(self.fenced_off(fence, act));
         }
-        let cut = output.stdout_dropped > 0 || output.stderr_dropped > 0 || own.len() > STDERR_CAP;
-        let stderr = both_ends(own, STDERR_CAP);
+        let cut = output.stdout_dropped > 0 || output.stderr_dropped > 0 || own.len() > cap;
+        let stderr = both_ends(own, cap);
         Ok(Ran { rc: code(&output.status), stdout: output.stdout, stderr, cut })
     }
 
-    /// Without a start mark, either sudo refused, or the login shell did not do what we asked.
+    /// Without a start mark, either sudo or su refused, or the login shell did not do what we asked.
     fn not_started(&self, act: &str, nonce: &str, output: &Output) -> RemoteError {
         let noise = one_line(&output.stderr);
         if output.stderr_dropped > 0 {
@@ -325,7 +331,8 @@ impl RemoteHost {
                 .answer(act, "the command did not arrive whole and was not run: does the login shell read input?");
         }
         if self.r#become.is_some() {
-            return self.not_become(&noise);
+            // nologin prints on standard output.
+            return self.not_become(&if noise.is_empty() { one_line(&output.stdout) } else { noise });
         }
         self.answer(act, format!("the login shell did not run the command ({:?}): {noise}", output.status))
     }

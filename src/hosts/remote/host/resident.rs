@@ -25,7 +25,7 @@ impl RemoteHost {
         if input.is_none() && !residents.take_operators() {
             return None;
         }
-        if self.stays {
+        if self.stays && !self.answers_su() {
             residents.allow_start(&self.acts_as());
         }
         let (turn, resident) = residents.turn_soon(&self.acts_as()).await?;
@@ -52,7 +52,7 @@ impl RemoteHost {
     }
 
     fn begin_resident(&self) -> Option<(Resident, Vec<u8>)> {
-        let framed = shell::resident(self.r#become.as_ref(), &shell::nonce()?);
+        let framed = shell::resident(self.acting(), &shell::nonce()?);
         let session = std::sync::Arc::clone(&self.session);
         Some((Resident::begin(session, framed.command, framed.prompt), framed.text))
     }
@@ -89,10 +89,11 @@ impl RemoteHost {
         }
     }
 
-    /// A name for the user and the password (as a hash): with another password, sudo is asked again.
+    /// A name for the user, the password and the program (as a hash): with another of them, the host is asked again.
     pub(in crate::remote) fn acts_as(&self) -> String {
         let Some(b) = &self.r#become else { return String::new() };
         let password = b.password.as_ref().map_or("", |secret| secret.expose_secret());
-        format!("{} {}", b.user, hex(&Sha256::digest(password)))
+        let command = format!("{:?}", self.become_command);
+        format!("{} {}", b.user, hex(&Sha256::new().chain_update(command).chain_update(password).finalize()))
     }
 }

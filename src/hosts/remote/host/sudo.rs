@@ -1,28 +1,64 @@
-//! What sudo's behaviour means for a command: refusals, silence, and a log of its input.
+//! What the behaviour of sudo and su means for a command: refusals, silence, and a log of its input.
 
 use std::time::Duration;
 
 use secrecy::ExposeSecret as _;
 
-use crate::remote::shell::INPUT_IS_LOGGED;
-use crate::remote::{RemoteError, RemoteHost};
-use crate::transport::ExecError;
+use crate::remote::shell::{Acting, INPUT_IS_LOGGED, Inherited};
+use crate::remote::{BecomeMethod, RemoteError, RemoteHost};
+use crate::transport::{ExecError, Target};
+
+/// How the error for a program that stays silent starts. Playbooks look for these words.
+const TIMED_OUT: &str = "Timed out waiting for become success or become password prompt";
+
+impl RemoteError {
+    /// Whether sudo or su has answered, and has refused.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn is_refused_become(&self) -> bool {
+        matches!(self, Self::Become { detail, .. } if !detail.starts_with(TIMED_OUT))
+    }
+}
 
 impl RemoteHost {
+    /// Returns the user to become, and how.
+    pub(in crate::remote) fn acting(&self) -> Option<Acting<'_>> {
+        self.r#become.as_ref().map(|to| Acting { to, by: &self.become_command })
+    }
+
+    /// Returns what commands inherit from quorate itself, which they do on this machine unless they act as another user.
+    pub(in crate::remote) fn inherited(&self) -> Option<&'static Inherited> {
+        Inherited::get().filter(|_| &*self.place == Target::HERE && self.r#become.is_none())
+    }
+
+    /// Whether su may get a password. su ends after a wrong one, which looks as if it only allowed no resident loader.
+    pub(super) fn answers_su(&self) -> bool {
+        self.acting().is_some_and(|acting| acting.by.method == BecomeMethod::Su && acting.to.password.is_some())
+    }
+
     /// Returns the error of a command whose end was not seen; `deadline` is the time that it had.
     pub(in crate::remote) fn of_exec(&self, error: ExecError, act: &str, deadline: Duration) -> RemoteError {
-        match (error, &self.r#become) {
-            (ExecError::BecomeRefused { .. }, _) => self.not_become("sudo did not accept the password"),
-            (ExecError::Deadline { deadline: waited, .. }, Some(r#become)) if waited < deadline => {
-                let silent =
-                    format!("sudo did not answer within {} s (PAM, LDAP or a name server may hang)", waited.as_secs());
-                // Only with a password does the command wait on this machine until sudo is through.
-                match r#become.password {
-                    Some(_) => self.not_become(&silent),
-                    None => self.failed(act, format!("{silent}; if it answers later, the command may still run")),
-                }
+        let method = self.become_command.method;
+        let program = method.name();
+        let has_password = self.r#become.as_ref().is_some_and(|to| to.password.is_some());
+        match error {
+            ExecError::BecomeRefused { .. } if has_password => {
+                self.not_become(&format!("Incorrect {program} password"))
             }
-            (error, _) => RemoteError::from(error).of(act),
+            ExecError::BecomeRefused { .. } => self.not_become(&format!(
+                "{program}: a password is required; give it with `-K` or in `ansible_become_password`"
+            )),
+            ExecError::Deadline { deadline: waited, .. } if self.r#become.is_some() && waited < deadline => {
+                let seconds = waited.as_secs();
+                let silent =
+                    format!("{program} did not answer within {seconds} s (PAM, LDAP or a name server may hang)");
+                // In these cases the command waits on this machine until the program is through.
+                if has_password || method == BecomeMethod::Su {
+                    return self.not_become(&format!("{TIMED_OUT}: {silent}"));
+                }
+                self.failed(act, format!("{silent}; if it answers later, the command may still run"))
+            }
+            error => RemoteError::from(error).of(act),
         }
     }
 
@@ -38,7 +74,17 @@ impl RemoteHost {
 
     pub(in crate::remote) fn not_become(&self, said: &str) -> RemoteError {
         let user = self.r#become.as_ref().map(|b| b.user.clone()).unwrap_or_default();
-        let detail = if said.is_empty() { "sudo gave no reason".to_owned() } else { self.redacted(said) };
+        let method = self.become_command.method;
+        let detail = match self.redacted(said) {
+            said if said.is_empty() => format!("{} gave no reason", method.name()),
+            said if self.answers_su() && said.ends_with("su: Authentication failure") => {
+                format!("Incorrect su password ({said})")
+            }
+            said if method == BecomeMethod::Su && said.contains("account is currently not available") => {
+                format!("{said} If the user's shell is nologin, set `become_flags: -s /bin/sh`")
+            }
+            said => said,
+        };
         RemoteError::Become { host: self.name().to_owned(), user, detail }
     }
 

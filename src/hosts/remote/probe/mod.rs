@@ -3,6 +3,7 @@
 mod coming;
 mod companions;
 mod consequences;
+mod conversation;
 mod drop_ins;
 mod environment;
 mod expansion;

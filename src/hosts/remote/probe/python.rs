@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use crate::remote::host::job::{NOISE_CAP, OUTPUT_CAP};
-use crate::remote::shell;
+use crate::remote::host::job::{NOISE_CAP, OUTPUT_CAP, one_line};
+use crate::remote::shell::{self, Interpreter};
 use crate::remote::{Probe, Ran, RemoteError, RemotePath};
 use crate::transport::{ExitStatus, Marks, Resident, Unanswered};
 
@@ -45,7 +45,8 @@ impl Probe {
         let Some(nonce) = shell::nonce() else {
             return Err(host.refused("start Python", "no random numbers available"));
         };
-        let framed = shell::python(host.r#become.as_ref(), interpreter, PROGRAM, &nonce);
+        let python = Interpreter { name: interpreter, inherited: host.inherited(), mark: host.mark.as_deref() };
+        let framed = shell::python(host.acting(), &python, PROGRAM, &nonce);
         let resident = Resident::begin(Arc::clone(&host.session), framed.command, framed.prompt);
         Ok(Python { resident, first: framed.text, has: HashSet::new() })
     }
@@ -54,7 +55,7 @@ impl Probe {
     #[must_use]
     pub fn identity(&self) -> String {
         let host = self.host();
-        format!("{} {}", host.place(), host.acts_as())
+        format!("{} {}{}", host.place(), host.acts_as(), host.mark.as_deref().unwrap_or_default())
     }
 }
 
@@ -108,6 +109,11 @@ impl Python {
                     return Err(probe.host().fenced_off(fence, "run a module"));
                 }
                 Ok(Some(Ran { rc: i32::try_from(code).unwrap_or(-1), stdout, stderr, cut }))
+            }
+            Err(Unanswered::NotBegun)
+                if is_new && probe.host().user().is_some() && !self.resident.began_with("-begin\n") =>
+            {
+                Err(probe.host().not_become(&one_line(&self.resident.first_words())))
             }
             Err(Unanswered::NotBegun) => Ok(None),
             Err(Unanswered::Lost(error)) => Err(probe.host().of_exec(error, "run a module", deadline)),

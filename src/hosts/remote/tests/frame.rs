@@ -110,6 +110,9 @@ async fn a_truncated_script_is_not_run() {
     let bench = Bench::new();
     let mark = bench.local("ran");
     let program = crate::remote::shell::Program {
+        inherited: None,
+        is_operators: false,
+        mark: None,
         argv: vec!["touch", mark.to_str().unwrap()],
         environment: &[],
         chdir: None,

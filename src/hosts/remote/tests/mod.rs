@@ -1,6 +1,7 @@
 //! Tests with a real shell, in folders of their own.
 
 mod again;
+mod become_command;
 mod become_user;
 mod commands;
 mod files;

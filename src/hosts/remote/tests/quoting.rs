@@ -54,6 +54,9 @@ fn quoting_is_reversible_for_every_character() {
 #[test]
 fn the_loader_works_in_sh_csh_and_fish() {
     let program = crate::remote::shell::Program {
+        inherited: None,
+        is_operators: false,
+        mark: None,
         argv: vec!["true"],
         environment: &[],
         chdir: None,

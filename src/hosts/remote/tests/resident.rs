@@ -305,6 +305,9 @@ exit 3
     assert_eq!(connection.begun(), 2);
     let text = |kept: &mut Vec<&'static str>, brief| {
         let program = crate::remote::shell::Program {
+            inherited: None,
+            is_operators: false,
+            mark: None,
             argv: vec!["/bin/sh", "-c", LONG, "say it", "word"],
             environment: &[],
             chdir: None,

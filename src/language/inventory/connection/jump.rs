@@ -50,7 +50,7 @@ pub struct SshArguments {
     pub identity: Option<String>,
     /// `-o ConnectTimeout=`
     pub timeout: Option<String>,
-    /// The options that ask to trust any host key, which are never obeyed.
+    /// The options that ask to trust any host key.
     pub unchecked: Vec<String>,
 }
 

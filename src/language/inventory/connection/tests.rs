@@ -53,9 +53,22 @@ fn reads_become_and_timeout() {
     let vars = vars.unwrap();
     assert_eq!(vars.timeout, Some(Duration::from_secs(30)));
     assert_eq!((vars.escalation.enabled, vars.escalation.user.as_deref()), (Some(true), Some("etcd")));
-    assert!(refusal(json!({"ansible_become_method": "su"})).contains("`su` is not supported"));
     assert!(refusal(json!({"ansible_become": "maybe"})).contains("neither true nor false"));
     assert!(refusal(json!({"ansible_timeout": 0})).contains("whole number of seconds"));
+}
+
+#[test]
+fn su_and_sudo_have_variables_of_their_own() {
+    let vars = json!({
+        "ansible_become_method": "su", "ansible_become_password": "both", "ansible_su_pass": "of su", "ansible_become_user": "",
+        "ansible_become_exe": "sudo su", "ansible_sudo_flags": "-i", "ansible_su_prompt_l10n": "Passwort, Heslo",
+    });
+    assert!(vars.as_object().unwrap().keys().all(|name| is_of_become(name) && !is_of_login(name)));
+    let Escalation { method, user, password, flags, su, .. } = read(vars).unwrap().escalation;
+    assert_eq!((method.as_deref(), user.as_deref(), flags.as_deref()), (Some("su"), Some("root"), Some("-i")));
+    assert_eq!((password.unwrap().expose_secret(), su.password.unwrap().expose_secret()), ("both", "of su"));
+    assert_eq!((su.exe.as_deref(), su.flags), (Some("sudo su"), None));
+    assert_eq!(su.prompts, ["Passwort", "Heslo"]);
 }
 
 #[test]
@@ -79,7 +92,7 @@ fn refuses_addresses_and_users_that_could_do_harm() {
 }
 
 #[test]
-fn settings_that_disable_host_key_checks_are_named_and_not_obeyed() {
+fn settings_that_disable_host_key_checks_are_named() {
     let named = |vars: serde_json::Value| {
         let vars: IndexMap<String, serde_json::Value> = serde_json::from_value(vars).unwrap();
         from_vars("h1", &vars).unwrap();

@@ -24,7 +24,7 @@ use crate::engine::live::members::{Listed, State};
 use crate::engine::run::scope::HostScope;
 use crate::modules::stops::Effects;
 use crate::modules::{AllGuards, Failure, Fleet, Kept, OnHost, Outcome, Script, Stops};
-use crate::remote::{Apart, Gate, Permit, Probe};
+use crate::remote::{Apart, Change, Gate, Permit, Probe, RemoteHost};
 use crate::transport::BoxFuture;
 
 use self::clock::Clock;
@@ -38,6 +38,8 @@ pub(crate) struct CallFleet<'c> {
     on: &'c str,
     /// The right to change the host, if this is a check run and the call has it all the same.
     exempt: Option<&'c Permit>,
+    /// The host, if the call's commands are ended there at its time limit.
+    marked: Option<RemoteHost>,
     permissions: Mutex<Permissions<'c>>,
     /// Notified when there are gates to attend to, and when the call has ended.
     changed: Notify,
@@ -95,6 +97,7 @@ impl<'c> CallFleet<'c> {
             scope,
             on,
             exempt: None,
+            marked: None,
             permissions,
             changed,
             over,
@@ -107,6 +110,11 @@ impl<'c> CallFleet<'c> {
     /// Sets the right with which the call changes its host.
     pub(crate) fn with_permit(self, permit: Option<&'c Permit>) -> Self {
         Self { exempt: permit.filter(|_| self.prepared.engine.permit.is_none()), ..self }
+    }
+
+    /// Sets the access by which the call changes its host. If that marks its commands, they are ended at the time limit.
+    pub(crate) fn ending(self, change: Option<&Change>) -> Self {
+        Self { marked: change.map(|change| change.probe().host()).filter(|host| host.has_mark()).cloned(), ..self }
     }
 
     /// Whether there are members of a cluster on the host.
@@ -200,7 +208,7 @@ impl<'c> CallFleet<'c> {
         }
     }
 
-    /// Returns the call's answer, unless it exceeds its limit. A limit does not end a command, so one that is stopping a member is waited for.
+    /// Returns the call's answer, unless it exceeds its limit. A command that may be stopping or starting a member is not ended, but waited for.
     async fn within<T>(&self, call: impl Future<Output = T>, limit: Limit) -> Option<T> {
         let Some(time) = limit.time else { return Some(call.await) };
         let mut call = std::pin::pin!(call);
@@ -208,13 +216,30 @@ impl<'c> CallFleet<'c> {
             answer = &mut call => return Some(answer),
             () = self.clock.run_for(time) => {}
         }
-        if self.permissions.lock().watched.as_ref().is_none_or(|watched| !watched.reading.stops()) {
+        let stops = self.permissions.lock().watched.as_ref().is_some_and(|watched| watched.reading.stops());
+        if !stops && Box::pin(self.end_commands()).await {
             return None;
         }
         tokio::select! {
             answer = call => limit.is_detached.then_some(answer),
             () = self.clock.run_for(SOON.unsigned_abs()) => None,
         }
+    }
+
+    /// Ends the commands of a call with `async`. Returns `false` if they must go on, since a member on the host is not simply running.
+    async fn end_commands(&self) -> bool {
+        let Some(host) = &self.marked else { return true };
+        let members = &self.prepared.engine.members;
+        if !self.permissions.lock().permitted.is_empty() || members.has_to_finish(self.scope.host) {
+            return false;
+        }
+        let units = match self.asker().filter(|_| members.is_on(self.on)) {
+            Some(asker) => asker.found(self.on).await.map(|found| found.units),
+            None => Ok(Vec::new()),
+        };
+        // A host that cannot be asked keeps its commands, and the task fails all the same.
+        let Ok(units) = units else { return true };
+        host.end_marked(&units).await.unwrap_or(true)
     }
 
     /// Attends to the gates on the host until the call has ended.
