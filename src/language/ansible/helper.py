@@ -321,6 +321,17 @@ class Helper:
                 return {"name": found.resolved_fqcn, "action": own or bool(found.action_plugin)}
         return None
 
+    def group(self, request: Json) -> list[str] | None:
+        """Return the modules of a group for `module_defaults`; None if there is no such group."""
+        try:
+            return Play()._resolve_group(request["name"])[1]
+        except AnsibleError:
+            return None
+
+    def takes_text(self, request: Json) -> bool:
+        """Say whether the action plugin of a module takes free text."""
+        return getattr(plugins.action_loader.get(request["name"], class_only=True), "supports_raw_params", False)
+
     def filter(self, request: Json) -> Any:
         """Apply a filter to a value."""
         variables = self._all_variables() if self._takes_context("filter", request["name"]) else {}

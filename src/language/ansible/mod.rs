@@ -3,6 +3,7 @@
 //! One helper process runs it (`helper.py`), and starts with the first question. It has no connection of its own: what has to happen on a host, it
 //! asks the caller to do, so sessions, locks, permissions, events and secrets stay quorate's.
 
+mod actions;
 mod message;
 mod process;
 mod python;

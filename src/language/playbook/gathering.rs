@@ -2,7 +2,7 @@
 
 use crate::inventory::{Entry, Node, NodeValue, Place, ScalarStyle};
 
-use super::{Directives, LoopControl, Task};
+use super::{Computed, Directives, LoopControl, Task};
 
 /// The first task of a play that gathers facts.
 #[derive(Clone, Debug, Default)]
@@ -31,7 +31,9 @@ impl Gathering {
             missing: None,
             args: Node::new(place, NodeValue::Mapping(self.arguments.clone())),
             directives: Directives { tags, ..Directives::default() },
-            register: None,
+            computed: Computed::default(),
+register: None,
+projections: Vec::new(),
             r#loop: None,
             with_items: false,
             loop_control: LoopControl::default(),

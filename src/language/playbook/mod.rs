@@ -14,6 +14,8 @@ mod tree;
 pub use former::{included_role, included_tasks, read, read_anyway};
 pub use gathering::Gathering;
 pub use parse::{Included, Parser, Search, flat, from_source, included_vars, key_values};
+#[doc(hidden)]
+pub use parse::inlined;
 pub use shipped::{SHIPPED, Shipped, was_called};
 #[expect(deprecated, reason = "the former name stays")]
 pub use template::Ready;
@@ -21,6 +23,6 @@ pub use template::Ready;
 pub use template::unrendered;
 pub use template::{EngineValue, LookupError, Scope, Templates, TextKind, Variable};
 pub use tree::{
-    Block, Directives, Expression, Handler, HostOrder, Include, Item, LoopControl, Play, Playbook, Prompt, Role,
+    ActionGroup, Computed, Projection, Block, Directives, Expression, Handler, HostOrder, Include, Item, LoopControl, Play, Playbook, Prompt, Role,
     Rolling, Task, TaskOrder, Vocabulary,
 };

@@ -48,6 +48,24 @@ pub struct Expression {
     pub text: String,
 }
 
+impl Expression {
+    /// Returns whether the operator wrote it as a template: `"{{ x }}"`. A text that such a template gives is an expression itself.
+    #[must_use]
+    pub fn is_in_braces(&self) -> bool {
+        let written = self.place.source.text.get(self.place.start..self.place.end).unwrap_or_default();
+        // The parser removes the braces around a single expression.
+        let inside = written.strip_prefix(['"', '\'']).unwrap_or(written).trim_start_matches(['|', '>', '-', '+']);
+        is_all_template(&self.text) || inside.trim_start().starts_with("{{")
+    }
+}
+
+/// Returns whether a text begins and ends with a template, so that it may give something other than text.
+pub(super) fn is_all_template(text: &str) -> bool {
+    let text = text.trim();
+    ["{{", "{%", "{#"].iter().any(|open| text.starts_with(open))
+        && ["}}", "%}", "#}"].iter().any(|close| text.ends_with(close))
+}
+
 /// `order:`: the order of the hosts in a play.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum HostOrder {
@@ -387,10 +405,41 @@ pub struct Directives {
     pub delegate_facts: Option<Node>,
     /// `module_defaults:`: arguments for tasks that do not set them, by module.
     pub module_defaults: Vec<Entry>,
+    /// The groups of modules that `module_defaults:` names.
+    pub action_groups: Vec<ActionGroup>,
+    /// What is wrong with the values of these keywords, or with the form of the task. A task fails for it when it runs.
+    pub flaws: Vec<Problem>,
     /// The role that the tasks belong to.
     pub role: Option<Arc<Role>>,
     /// Variables that take precedence over those that tasks set: parameters of a role or an include.
     pub params: Vec<Entry>,
+}
+
+/// A group of modules, as a collection defines it for `module_defaults:`.
+#[derive(Clone, Debug)]
+pub struct ActionGroup {
+    /// Its key in [`Directives::module_defaults`], which begins with `group/`.
+    pub key: String,
+    /// Its modules, named like [`Task::module`].
+    pub modules: Vec<String>,
+}
+
+/// The parts of a module's call that come from templates, and so are known only during the run.
+#[derive(Clone, Debug, Default)]
+pub struct Computed {
+    /// The template that gives the module's name.
+    pub module: Option<Node>,
+    /// Templates that each give a mapping of arguments. Later ones take precedence, and [`Task::args`] over all of them.
+    pub arguments: Vec<Node>,
+}
+
+/// A variable in a `register:` that is a mapping.
+#[derive(Clone, Debug)]
+pub struct Projection {
+    /// The variable.
+    pub name: String,
+    /// Its value. It sees the result as `_task.result`.
+    pub expression: Expression,
 }
 
 /// `loop_control:`.
@@ -410,6 +459,8 @@ pub struct LoopControl {
     pub extended_allitems: Option<bool>,
     /// `break_when:`: the loop ends after an item for which all of these hold.
     pub break_when: Vec<Expression>,
+    /// Those of `loop_var`, `index_var`, `extended` and `extended_allitems` that are templates.
+    pub templates: Vec<Entry>,
 }
 
 /// One task.
@@ -419,7 +470,7 @@ pub struct Task {
     pub place: Place,
     /// `name:`.
     pub name: Option<Node>,
-    /// The module's name without `ansible.builtin.`.
+    /// The module's name without `ansible.builtin.`, or the template that gives it.
     pub module: String,
     /// The place of the module's name.
     pub module_place: Place,
@@ -427,10 +478,14 @@ pub struct Task {
     pub missing: Option<Problem>,
     /// Its arguments, always a mapping, with free-form text under `_raw_params` and `args:` merged in.
     pub args: Node,
+    /// The parts of the call that come from templates.
+    pub computed: Computed,
     /// Its other keywords that plays and blocks have too.
     pub directives: Directives,
     /// `register:`.
     pub register: Option<String>,
+    /// `register:`, if it is a mapping.
+    pub projections: Vec<Projection>,
     /// `loop:` or `with_items:` (which is flattened by one level).
     pub r#loop: Option<Node>,
     /// Whether the loop was written as `with_items`.
@@ -464,14 +519,22 @@ impl Task {
         !self.directives.when.is_empty() || self.r#loop.is_some()
     }
 
+    /// Returns the names of the variables that it registers.
+    pub fn registered(&self) -> impl Iterator<Item = &str> {
+        self.register.as_deref().into_iter().chain(self.projections.iter().map(|projection| projection.name.as_str()))
+    }
+
     /// Whether the task may include files, or set variables, whose names are not known before the run.
     #[must_use]
     pub fn is_open(&self) -> bool {
-        let sets = self.module == "set_fact"
-            && self.args.as_mapping().unwrap_or_default().iter().any(|entry| entry.key.contains("{{"));
+        let mut keys = self.args.as_mapping().unwrap_or_default().iter().map(|entry| &entry.key);
+        let sets = matches!(self.module.as_str(), "set_fact" | "include_vars")
+            && (!self.computed.arguments.is_empty() || keys.any(|key| key.contains("{{")));
+        let is_computed = self.computed.module.is_some() || !self.loop_control.templates.is_empty();
         // New hosts and groups have variables of their own.
         let grows = matches!(self.module.as_str(), "add_host" | "group_by");
-        sets || grows || self.may_set_facts() || self.include.as_ref().is_some_and(|include| include.open)
+        let includes = self.include.as_ref().is_some_and(|include| include.open);
+        sets || is_computed || grows || includes || self.may_set_facts()
     }
 
     /// Whether the task's module may set facts that quorate does not know: one that people wrote themselves for Ansible, or one that is called so.

@@ -6,8 +6,32 @@
 use std::ops::Range;
 
 /// Keys whose `key=value` words are arguments even in the free text of `command` and similar modules.
-const BESIDE_FREE_FORM: [&str; 7] =
-    ["creates", "removes", "chdir", "executable", "stdin", "stdin_add_newline", "strip_empty_ends"];
+const BESIDE_FREE_FORM: [&str; 8] =
+    ["creates", "removes", "chdir", "executable", "warn", "stdin", "stdin_add_newline", "strip_empty_ends"];
+
+/// Which `key=value` words of a line are arguments.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Keys {
+    /// All words, even if the key is a template.
+    All,
+    /// Words whose key is a plain name.
+    Names,
+    /// Words whose key is in [`BESIDE_FREE_FORM`].
+    BesideFreeForm,
+}
+
+impl Keys {
+    fn include(self, key: &str) -> bool {
+        match self {
+            Self::All => true,
+            Self::Names => {
+                key.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')
+                    && key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == '-')
+            }
+            Self::BesideFreeForm => BESIDE_FREE_FORM.contains(&key),
+        }
+    }
+}
 
 /// A parsed line of arguments; ranges are bytes of the line.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -25,7 +49,7 @@ pub(super) struct Line {
 /// # Errors
 /// The position where a quote or a template begins that is never closed.
 pub fn key_values(line: &str) -> Result<(Vec<(String, String)>, String), usize> {
-    let Line { pairs, text, .. } = from_line(line, false)?;
+    let Line { pairs, text, .. } = from_line(line, Keys::Names)?;
     Ok((pairs.into_iter().map(|(key, value, _)| (key, value)).collect(), text))
 }
 
@@ -33,22 +57,27 @@ pub fn key_values(line: &str) -> Result<(Vec<(String, String)>, String), usize> 
 ///
 /// # Errors
 /// The position where a quote or a template begins that is never closed.
-pub(super) fn from_line(line: &str, free_form: bool) -> Result<Line, usize> {
+pub(super) fn from_line(line: &str, keys: Keys) -> Result<Line, usize> {
+    let free_form = keys == Keys::BesideFreeForm;
     let mut parts = Line::default();
     let mut rest_from = 0;
     for word in words(line)? {
         let text = line.get(word.clone()).unwrap_or_default();
-        let pair = pair(text).filter(|(key, _)| !free_form || BESIDE_FREE_FORM.contains(key));
-        match pair {
+        match pair(text).filter(|(key, _)| keys.include(key)) {
             Some((key, value)) => {
                 parts.text.push_str(line.get(rest_from..word.start).unwrap_or_default());
                 rest_from = word.end;
-                parts.pairs.push((key.to_owned(), unescaped(unquoted(value)), word));
+                parts.pairs.push((key.to_owned(), unquoted(&unescaped(value)).to_owned(), word));
             }
             // A backslash that continued a line in YAML's folded text: the line feed behind it is a blank by now.
             None if free_form && text == "\\" && !line.get(word.end..).unwrap_or_default().starts_with('\n') => {
                 parts.text.push_str(line.get(rest_from..word.start).unwrap_or_default());
                 rest_from = (word.end + 1).min(line.len());
+            }
+            // A backslash that continues a line between arguments.
+            None if !free_form && text == "\\" => {
+                parts.text.push_str(line.get(rest_from..word.start).unwrap_or_default());
+                rest_from = word.end;
             }
             None => {
                 let from = parts.text_at.map_or(word.start, |known| known.start);
@@ -60,6 +89,15 @@ pub(super) fn from_line(line: &str, free_form: bool) -> Result<Line, usize> {
     // Trim only the ends: blanks inside free-form text may be between quotes.
     parts.text = parts.text.trim().to_owned();
     Ok(parts)
+}
+
+/// Returns the first word of a line, which may be a template with blanks, and the rest of the line.
+pub(super) fn first_word(line: &str) -> (&str, &str) {
+    let line = line.trim_start();
+    let word = words(line).ok().and_then(|words| words.first().map(|word| word.end));
+    let end = word.or_else(|| line.find(char::is_whitespace)).unwrap_or(line.len());
+    let (word, rest) = line.split_at_checked(end).unwrap_or((line, ""));
+    (word, rest.trim_start())
 }
 
 /// Returns the range of each word.
@@ -108,12 +146,10 @@ fn words(line: &str) -> Result<Vec<Range<usize>>, usize> {
     Ok(words)
 }
 
-/// Returns the key and value of a word that has the form of an argument.
+/// Splits a word at its first `=` that is neither its first character nor behind a backslash.
 fn pair(word: &str) -> Option<(&str, &str)> {
-    let (key, value) = word.split_once('=')?;
-    let name = key.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')
-        && key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == '-');
-    name.then_some((key, value))
+    let mut splits = word.match_indices('=').filter_map(|(at, _)| Some((word.get(..at)?, word.get(at + 1..)?)));
+    splits.find(|(key, _)| !key.is_empty() && !key.ends_with('\\'))
 }
 
 fn unquoted(value: &str) -> &str {
@@ -125,25 +161,44 @@ fn unquoted(value: &str) -> &str {
     value
 }
 
-/// Resolves `\n`, `\t`, `\"` and similar escapes in a value; other backslashes stay.
+/// Resolves Python's escapes in a value, such as `\n`, `\"` and `\x41`; other backslashes stay.
 fn unescaped(value: &str) -> String {
     let mut text = String::with_capacity(value.len());
-    let mut chars = value.chars();
-    while let Some(c) = chars.next() {
-        if c != '\\' {
-            text.push(c);
-            continue;
-        }
-        match chars.next() {
-            Some('n') => text.push('\n'),
-            Some('t') => text.push('\t'),
-            Some('r') => text.push('\r'),
-            Some(same @ ('\\' | '\'' | '"' | '=')) => text.push(same),
-            Some(other) => text.extend(['\\', other]),
-            None => text.push('\\'),
-        }
+    let mut rest = value;
+    while let Some((before, after)) = rest.split_once('\\') {
+        text.push_str(before);
+        let (meant, behind) = escape(after).unwrap_or(('\\', after));
+        text.push(meant);
+        rest = behind;
     }
-    text
+    text + rest
+}
+
+/// Returns the character that the text behind a backslash stands for, and the text behind the escape.
+fn escape(text: &str) -> Option<(char, &str)> {
+    let (letter, rest) = text.split_at_checked(1)?;
+    let meant = match letter {
+        "a" => '\x07',
+        "b" => '\x08',
+        "f" => '\x0c',
+        "n" => '\n',
+        "r" => '\r',
+        "t" => '\t',
+        "v" => '\x0b',
+        "\\" | "'" | "\"" => letter.chars().next()?,
+        "x" => return by_number(rest, 2),
+        "u" => return by_number(rest, 4),
+        "U" => return by_number(rest, 8),
+        _ => return None,
+    };
+    Some((meant, rest))
+}
+
+/// Returns the character whose number a text begins with, in so many hexadecimal digits, and the text behind them.
+fn by_number(text: &str, digits: usize) -> Option<(char, &str)> {
+    let (number, rest) = text.split_at_checked(digits)?;
+    let number = u32::from_str_radix(number, 16).ok().filter(|_| !number.starts_with('+'))?;
+    Some((char::from_u32(number)?, rest))
 }
 
 #[cfg(test)]
@@ -151,7 +206,7 @@ mod tests {
     use super::*;
 
     fn pairs(line: &str) -> Vec<(String, String)> {
-        from_line(line, false).unwrap().pairs.into_iter().map(|(key, value, _)| (key, value)).collect()
+        from_line(line, Keys::All).unwrap().pairs.into_iter().map(|(key, value, _)| (key, value)).collect()
     }
 
     fn owned(pairs: &[(&str, &str)]) -> Vec<(String, String)> {
@@ -168,27 +223,38 @@ mod tests {
     }
 
     #[test]
+    fn resolves_the_escapes_that_python_has() {
+        assert_eq!(pairs(r"a=\x41\u00e9\b b=\d\x4\=\\n"), owned(&[("a", "Aé\x08"), ("b", r"\d\x4\=\n")]));
+    }
+
+    #[test]
+    fn a_key_and_a_first_word_may_be_templates() {
+        assert_eq!(pairs("{{ a }}_b='{{ c }}'"), owned(&[("{{ a }}_b", "{{ c }}")]));
+        assert_eq!(first_word(" {{ a | default('b') }}  c=d"), ("{{ a | default('b') }}", "c=d"));
+    }
+
+    #[test]
     fn keeps_the_text_of_a_free_form_module_as_written() {
-        let line = from_line("echo  'a  b' FOO=1 chdir=/tmp | tee creates=/x y", true).unwrap();
+        let line = from_line("echo  'a  b' FOO=1 chdir=/tmp | tee creates=/x y", Keys::BesideFreeForm).unwrap();
         assert_eq!(line.text, "echo  'a  b' FOO=1  | tee  y");
         assert_eq!(line.pairs.len(), 2);
-        let folded = from_line(r"set -e && echo 'a \ b' \ c\ d \ | cat", true).unwrap();
+        let folded = from_line(r"set -e && echo 'a \ b' \ c\ d \ | cat", Keys::BesideFreeForm).unwrap();
         assert_eq!(folded.text, r"set -e && echo 'a \ b' c\ d | cat");
-        let plain = from_line("hello world", false).unwrap();
+        let plain = from_line("hello world", Keys::All).unwrap();
         assert_eq!((plain.text.as_str(), plain.text_at), ("hello world", Some(0..11)));
     }
 
     #[test]
     fn reports_where_an_open_quote_begins() {
-        assert_eq!(from_line("a=1 b='x", false), Err(6));
-        assert_eq!(from_line("a={{ x", false), Err(2));
-        assert_eq!(from_line("", false), Ok(Line::default()));
+        assert_eq!(from_line("a=1 b='x", Keys::All), Err(6));
+        assert_eq!(from_line("a={{ x", Keys::All), Err(2));
+        assert_eq!(from_line("", Keys::All), Ok(Line::default()));
     }
 
     proptest::proptest! {
         #[test]
         fn never_panics_and_loses_no_text(line in ".{0,40}") {
-            if let Ok(parts) = from_line(&line, true) {
+            if let Ok(parts) = from_line(&line, Keys::BesideFreeForm) {
                 proptest::prop_assert!(parts.text.len() <= line.len());
             }
         }

@@ -1,10 +1,10 @@
 //! The keywords that plays, blocks and tasks share.
 
-use crate::inventory::{Entry, Node, NodeValue};
+use crate::inventory::{Entry, Node, NodeValue, Place};
 
 use super::Reader;
-use super::shapes::is_template;
-use crate::playbook::Directives;
+use super::shapes::{is_empty, is_template};
+use crate::playbook::{ActionGroup, Directives};
 
 /// The supported connections; `smart` means `ssh` here.
 const CONNECTIONS: [&str; 3] = ["ssh", "smart", "local"];
@@ -13,66 +13,108 @@ impl Reader<'_> {
     /// Reads an entry into the directives; returns `false` if it is not one of them.
     pub(super) fn directive(&mut self, entry: &Entry, into: &mut Directives) -> bool {
         match entry.key.as_str() {
-            "when" => into.when = self.expressions(entry),
             "tags" => into.tags = self.tags(entry),
             "vars" => into.vars = self.variables(entry),
             "environment" => into.environment = self.environment(entry),
-            "notify" => into.notify = self.texts(entry),
-            "become" => into.r#become = self.boolean(entry),
-            "become_user" => into.become_user = self.text(entry),
-            "become_method" => into.become_method = self.one_of(entry, &["sudo"]),
-            "connection" => into.connection = self.one_of(entry, &CONNECTIONS),
+            "notify" => into.notify = self.names(entry),
+            "become_user" => into.become_user = self.text(entry).or_else(|| reset(entry)),
             "remote_user" => into.remote_user = self.text(entry),
+            "delegate_to" => into.delegate_to = self.text(entry).or_else(|| reset(entry)),
+            // The readers of plays, blocks and tasks look for modules in them.
+            "collections" => drop(self.names(entry)),
+            "module_defaults" => self.module_defaults(entry, into),
+            _ => {
+                let mut flaws = std::mem::take(&mut into.flaws);
+                let is_directive = self.deferred(&mut flaws, |reader| reader.late_directive(entry, into));
+                into.flaws = flaws;
+                return is_directive;
+            }
+        }
+        true
+    }
+
+    /// Reads a directive whose value Ansible checks only when a task runs; returns `false` if the entry is not one of them.
+    fn late_directive(&mut self, entry: &Entry, into: &mut Directives) -> bool {
+        match entry.key.as_str() {
+            "when" => into.when = self.expressions(entry),
+            "become" => into.r#become = self.switch(entry),
+            "become_method" => into.become_method = self.one_of(entry, &["sudo"]),
+            "connection" => into.connection = self.connection(entry),
             "port" => into.port = self.port(entry),
-            "ignore_errors" => into.ignore_errors = self.boolean(entry),
-            "ignore_unreachable" => into.ignore_unreachable = self.boolean(entry),
-            "no_log" => into.no_log = self.boolean(entry),
+            "ignore_errors" => into.ignore_errors = self.switch(entry),
+            "ignore_unreachable" => into.ignore_unreachable = self.switch(entry),
+            // A wrong value hides the result, too.
+            "no_log" => into.no_log = self.boolean(entry).or_else(|| Some(entry.value.clone()).filter(|node| !is_empty(node))),
             "check_mode" => into.check_mode = self.boolean(entry),
             "diff" => into.diff = self.boolean(entry),
-            "run_once" => into.run_once = self.boolean(entry),
-            "delegate_to" => into.delegate_to = self.text(entry),
-            "delegate_facts" => into.delegate_facts = self.boolean(entry),
-            // Roles are looked for in those of the play, and all modules are built in.
-            "collections" => drop(self.texts(entry)),
-            "debugger" => self.debugger(entry),
-            "module_defaults" => into.module_defaults = self.module_defaults(entry),
-            "throttle" => into.throttle = self.number(entry, 0, true),
+            "run_once" => into.run_once = self.switch(entry),
+            "delegate_facts" => into.delegate_facts = self.switch(entry),
+            "throttle" => into.throttle = self.number(entry, i64::MIN, true),
             "timeout" => into.timeout = self.number(entry, 0, true),
-            "any_errors_fatal" => into.any_errors_fatal = self.boolean(entry),
+            "any_errors_fatal" => into.any_errors_fatal = self.switch(entry),
             _ => return false,
         }
         true
     }
 
-    /// Warns that no debugger will start.
-    fn debugger(&mut self, entry: &Entry) {
-        if !matches!(entry.value.value, NodeValue::Null) && entry.value.as_str() != Some("never") {
-            let message = "`debugger` has no effect: quorate has no debugger";
-            self.warn(&entry.key_place, message, "see what a task would do with `--check --diff`");
+    /// Reads yes or no. Without a value, the keyword is off, whatever the block or the play says.
+    fn switch(&mut self, entry: &Entry) -> Option<Node> {
+        self.boolean(entry).or_else(|| reset(entry).map(|node| Node { value: NodeValue::Bool(false), ..node }))
+    }
+
+    /// Reads the name of a connection, without `ansible.builtin.`.
+    fn connection(&mut self, entry: &Entry) -> Option<Node> {
+        let mut bare = entry.clone();
+        if let NodeValue::String(name, _) = &mut bare.value.value {
+            *name = super::without_collection(name).to_owned();
         }
+        self.one_of(&bare, &CONNECTIONS)
+    }
+
+    /// Reads a block or a task with the `collections` among its entries, in which short names of modules are looked for.
+    pub(super) fn with_collections<T>(&mut self, entries: &[Entry], read: impl FnOnce(&mut Self) -> T) -> T {
+        let Some(entry) = entries.iter().find(|entry| entry.key == "collections") else { return read(self) };
+        let names = self.names(entry);
+        let own = names.iter().filter_map(Node::as_str).map(str::to_owned).chain(self.collections.clone()).collect();
+        let outer = std::mem::replace(&mut self.collections, own);
+        let value = read(self);
+        self.collections = outer;
+        value
     }
 
     /// Reads the arguments that tasks get by default: a mapping of modules, or a list of such mappings.
-    fn module_defaults(&mut self, entry: &Entry) -> Vec<Entry> {
+    fn module_defaults(&mut self, entry: &Entry, into: &mut Directives) {
         let maps = match &entry.value.value {
             NodeValue::Sequence(maps) => maps.as_slice(),
             NodeValue::Null => &[],
             _ => std::slice::from_ref(&entry.value),
         };
-        let mut defaults = Vec::new();
         for map in maps {
             let NodeValue::Mapping(entries) = &map.value else {
                 self.wrong_shape("module_defaults", map, "a mapping of modules");
                 continue;
             };
             for module in entries {
-                let of_group = module.key.starts_with("group/");
-                let known = if of_group { None } else { self.either(&module.key, &module.key_place) };
-                let key = known.unwrap_or_else(|| module.key.clone());
-                defaults.push(Entry { key, ..module.clone() });
+                let keys = match module.key.strip_prefix("group/") {
+                    Some(group) => {
+                        into.action_groups.extend(self.action_group(group, &module.key_place));
+                        vec![module.key.clone()]
+                    }
+                    None => self.modules_called(&module.key, &module.key_place),
+                };
+                into.module_defaults.extend(keys.into_iter().map(|key| Entry { key, ..module.clone() }));
             }
         }
-        defaults
+    }
+
+    /// Returns a group of modules. Without an ansible-core there is none, and no task can call its modules either.
+    fn action_group(&mut self, name: &str, place: &Place) -> Option<ActionGroup> {
+        let Some(members) = self.search.ansible.group(name).ok()? else {
+            self.problem(place, format!("there is no group of modules `{name}`"));
+            return None;
+        };
+        let modules = members.into_iter().map(|member| self.as_in_tasks(member)).collect();
+        Some(ActionGroup { key: format!("group/{name}"), modules })
     }
 
     /// Reads one of a few names, or a template.
@@ -99,4 +141,9 @@ impl Reader<'_> {
             _ => Some(node),
         }
     }
+}
+
+/// Returns null for an empty keyword: as in Ansible, it overrides the value of the block or the play.
+fn reset(entry: &Entry) -> Option<Node> {
+    is_empty(&entry.value).then(|| Node::new(&entry.value.place, NodeValue::Null))
 }

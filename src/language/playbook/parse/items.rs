@@ -31,6 +31,10 @@ impl Reader<'_> {
     }
 
     fn item(&mut self, node: &Node) -> Option<Item> {
+        if matches!(node.value, NodeValue::Null) {
+            self.warn(&node.place, "an empty item in a list of tasks has no effect", "remove the `-`");
+            return None;
+        }
         let NodeValue::Mapping(entries) = &node.value else {
             let found = super::shapes::kind(node);
             self.problem(&node.place, format!("a task must be a mapping, found {found}"));
@@ -38,7 +42,8 @@ impl Reader<'_> {
         };
         let has = |name: &str| entries.iter().find(|entry| keyword_name(&entry.key) == name);
         if has("block").is_some() {
-            return Some(Item::Block(Box::new(self.block(node, entries))));
+            let block = self.with_collections(entries, |reader| reader.block(node, entries));
+return Some(Item::Block(Box::new(block)));
         }
         if let Some(orphan) = has("rescue").or_else(|| has("always")) {
             self.problem(&orphan.key_place, format!("`{}` without a `block`", orphan.key));

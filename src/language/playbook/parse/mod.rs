@@ -23,6 +23,8 @@ mod tests;
 
 pub use arguments::key_values;
 pub use includes::{Included, flat, included_vars};
+#[doc(hidden)]
+pub use inlined::inlined;
 pub use search::Search;
 
 use std::collections::HashSet;

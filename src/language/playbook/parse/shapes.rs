@@ -6,6 +6,7 @@ use crate::inventory::{Entry, Node, NodeValue, Place, Problem, ScalarStyle, trut
 use super::Reader;
 use super::inlined::inlined;
 use crate::playbook::Expression;
+use crate::playbook::tree::is_all_template;
 pub(super) use crate::playbook::template::is_template;
 
 /// Returns whether a name is a valid variable name: a Python identifier in ASCII, as Ansible requires.
@@ -28,14 +29,35 @@ fn with_value(node: &Node, value: NodeValue) -> Node {
     Node { place: node.place.clone(), tag: node.tag.clone(), value }
 }
 
+/// Returns whether a keyword has no value, or an empty text.
+pub(super) fn is_empty(node: &Node) -> bool {
+    matches!(node.value, NodeValue::Null) || node.as_str().is_some_and(|text| text.trim().is_empty())
+}
+
+/// Returns the items of a list and of the lists in it, or the value itself if it is not a list.
+fn flattened(node: &Node) -> Vec<&Node> {
+    node.as_sequence().map_or_else(|| vec![node], |items| items.iter().flat_map(flattened).collect())
+}
+
 impl Reader<'_> {
+    /// Reads something whose faults Ansible finds only when a task runs. They are added to `flaws`, and do not refuse the playbook.
+    pub(super) fn deferred<T>(&mut self, flaws: &mut Vec<Problem>, read: impl FnOnce(&mut Self) -> T) -> T {
+        let before = self.problems.len();
+        let value = read(self);
+        flaws.extend(self.problems.drain(before..));
+        value
+    }
+
     /// Reports that the value of a keyword has the wrong type.
     pub(super) fn wrong_shape(&mut self, key: &str, node: &Node, wanted: &str) {
         self.problem(&node.place, format!("`{key}` must be {wanted}, found {}", kind(node)));
     }
 
-    /// Reads text, which may be a template; numbers are kept as written.
+    /// Reads text, which may be a template; numbers are kept as written. An empty keyword is not given.
     pub(super) fn text(&mut self, entry: &Entry) -> Option<Node> {
+        if is_empty(&entry.value) {
+            return None;
+        }
         self.one_text(&entry.key, &entry.value)
     }
 
@@ -92,6 +114,7 @@ impl Reader<'_> {
     /// Reads yes or no, or a template. Words that mean yes or no become a bool, quoted or not, as in Ansible's `boolean`.
     pub(super) fn boolean(&mut self, entry: &Entry) -> Option<Node> {
         let value = match &entry.value.value {
+            NodeValue::Null => return None,
             NodeValue::Bool(value) => Some(*value),
             NodeValue::Int(1, _) => Some(true),
             NodeValue::Int(0, _) => Some(false),
@@ -112,6 +135,8 @@ impl Reader<'_> {
     pub(super) fn number(&mut self, entry: &Entry, least: i64, whole: bool) -> Option<Node> {
         let place = &entry.value.place;
         let value = match &entry.value.value {
+            NodeValue::Null => return None,
+            NodeValue::Bool(value) => Some(NodeValue::Int(i64::from(*value), i64::from(*value).to_string())),
             NodeValue::String(text, _) if is_template(text) => return Some(entry.value.clone()),
             NodeValue::String(text, _) => match (text.trim().parse::<i64>(), text.trim().parse::<f64>()) {
                 (Ok(value), _) => Some(NodeValue::Int(value, text.clone())),
@@ -124,7 +149,9 @@ impl Reader<'_> {
         };
         let wanted = if whole { "a whole number" } else { "a number" };
         match value {
-            Some(NodeValue::Float(..)) if whole => self.problem(place, format!("`{}` must be {wanted}", entry.key)),
+            Some(NodeValue::Float(number, _)) if whole && number.fract() != 0.0 => {
+                self.problem(place, format!("`{}` must be {wanted}", entry.key));
+            }
             Some(NodeValue::Int(number, _)) if number < least => {
                 self.problem(place, format!("`{}` must be {least} or more", entry.key));
             }
@@ -152,10 +179,16 @@ impl Reader<'_> {
         texts
     }
 
+    /// Reads names like [`texts`](Self::texts), but also from lists in the list, and without the empty ones.
+    pub(super) fn names(&mut self, entry: &Entry) -> Vec<Node> {
+        let items = flattened(&entry.value).into_iter().filter(|item| !is_empty(item));
+        items.filter_map(|item| self.one_text(&entry.key, item)).collect()
+    }
+
     /// Reads `tags:`, a list or text with commas.
     pub(super) fn tags(&mut self, entry: &Entry) -> Vec<String> {
         let mut tags = Vec::new();
-        for node in self.texts(entry) {
+        for node in self.names(entry) {
             let text = match self.rendered_words(&node) {
                 Ok(text) => text,
                 Err(problem) => {
@@ -166,9 +199,7 @@ impl Reader<'_> {
                 }
             };
             for tag in text.split(',').map(str::trim) {
-                if tag.is_empty() {
-                    self.problem(&node.place, "an empty tag");
-                } else if !tags.iter().any(|known| known == tag) {
+                if !tag.is_empty() && !tags.iter().any(|known| known == tag) {
                     tags.push(tag.to_owned());
                 }
             }
@@ -206,7 +237,11 @@ impl Reader<'_> {
             match &item.value {
                 NodeValue::Mapping(_) => maps.push(item.clone()),
                 NodeValue::String(text, _) if is_template(text) => maps.push(item.clone()),
-                _ => self.wrong_shape(&entry.key, item, "a mapping or a list of mappings"),
+                _ if is_empty(item) => {}
+                _ => {
+                    let message = format!("this `environment` is ignored: it is {}, not a mapping", kind(item));
+                    self.warn(&item.place, message, "write `NAME: value`, or a template that gives a mapping");
+                }
             }
         }
         maps
@@ -231,6 +266,10 @@ impl Reader<'_> {
             self.wrong_shape(key, node, "an expression or a list of them");
             return None;
         };
+        if node.tag.as_deref() == Some("!unsafe") {
+            self.problem(&node.place, format!("`{key}` is marked `!unsafe`: an untrusted template or expression is not evaluated"));
+            return None;
+        }
         let mut text = text.trim().to_owned();
         if text.is_empty() {
             self.problem(&node.place, format!("`{key}` is empty"));
@@ -245,12 +284,27 @@ impl Reader<'_> {
             let message = format!("a template inside the quotes of `{key}` is not needed");
             self.warn(&node.place, message, format!("write `{key}: {plain}`"));
             text = plain;
-        } else if is_template(&text) && !self.is_apart() {
-            // Elsewhere the task may be skipped, and the check of templates reports it.
+        } else if text.contains("{{") && !is_all_template(&text) && !is_only_quoted(&text) {
             let problem = Problem::new(&node.place, format!("braces inside the expression of `{key}`"));
             self.problems.push(problem.help("write names without braces: `x == y`, not `\"{{ x }}\" == y`"));
             return None;
         }
         Some(Expression { place: node.place.clone(), text })
     }
+}
+
+/// Returns whether all braces of an expression are inside its quotes.
+fn is_only_quoted(expression: &str) -> bool {
+    let mut quote = None;
+    let mut chars = expression.chars().peekable();
+    while let Some(c) = chars.next() {
+        match (quote, c) {
+            (Some(_), '\\') => drop(chars.next()),
+            (Some(open), _) if open == c => quote = None,
+            (None, '"' | '\'') => quote = Some(c),
+            (None, '{') if chars.peek() == Some(&'{') => return false,
+            _ => {}
+        }
+    }
+    true
 }
