@@ -21,7 +21,7 @@ use quorate_language::{ansible, inventory, playbook};
 use quorate_record::events;
 
 #[doc(hidden)]
-pub use contract::call::NOT_ASKED;
+pub use contract::call::{NOT_ASKED, UNJUDGED};
 use contract::call::refused;
 pub use contract::call::{Call, Failure, Fleet, Module, Outcome, Script, Stops};
 pub use contract::kept::Kept;
@@ -40,6 +40,8 @@ pub use commands::{command, get_url, git, ping, raw, script, shell, uri, wait_fo
 #[doc(hidden)]
 pub use commands::{foreign, stops};
 pub use contract::{arguments, row};
+#[doc(hidden)]
+pub use control::conditions;
 pub use control::{
     add_host, assert, async_status, debug, fail, include, meta, pause, set_fact, set_stats, validate_argument_spec,
 };

@@ -129,6 +129,9 @@ static BY_NAME: LazyLock<HashMap<&str, &Row>> = LazyLock::new(|| {
 /// Finds a module by name or alias. A full name, with a collection, is that of a module that only an installed ansible-core has.
 #[must_use]
 pub fn find(name: &str) -> Option<&'static Row> {
+    if crate::arguments::is_template(name) {
+        return Some(&crate::control::computed::ROW);
+    }
     BY_NAME.get(name).copied().or_else(|| name.contains('.').then_some(&crate::commands::foreign::ROW))
 }
 

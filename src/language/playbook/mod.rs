@@ -22,6 +22,8 @@ pub use template::Ready;
 #[doc(hidden)]
 pub use template::unrendered;
 pub use template::{EngineValue, LookupError, Scope, Templates, TextKind, Variable};
+#[doc(hidden)]
+pub use tree::is_all_template;
 pub use tree::{
     ActionGroup, Computed, Projection, Block, Directives, Expression, Handler, HostOrder, Include, Item, LoopControl, Play, Playbook, Prompt, Role,
     Rolling, Task, TaskOrder, Vocabulary,

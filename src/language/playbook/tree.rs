@@ -60,7 +60,8 @@ impl Expression {
 }
 
 /// Returns whether a text begins and ends with a template, so that it may give something other than text.
-pub(super) fn is_all_template(text: &str) -> bool {
+#[doc(hidden)]
+pub fn is_all_template(text: &str) -> bool {
     let text = text.trim();
     ["{{", "{%", "{#"].iter().any(|open| text.starts_with(open))
         && ["}}", "%}", "#}"].iter().any(|close| text.ends_with(close))

@@ -9,7 +9,7 @@ use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `ping`.
 pub const ROW: Row = Row {
-    arguments: &[Argument::new("data", Shape::Text, "the text to return").default("pong")],
+    arguments: &[Argument::new("data", Shape::Text, "the text to return; `crash` fails the task").default("pong")],
     returns: &[("ping", "the value of `data`")],
     check: CheckMode::Runs,
     module: Some(&Ping),
@@ -25,6 +25,10 @@ impl Module for Ping {
             let ran = call.probe.run(&["true"]).await?;
             if !ran.success() {
                 return Err(Failure::on(Fault::Failed, call.host, ran.words()));
+            }
+            if call.text("data") == Some("crash") {
+                let failure = Failure::new(Fault::Failed, "ping fails as `data: crash` asks it to");
+                return Err(failure.registered_as("Task failed: Module failed: boom"));
             }
             let mut result = Map::new();
             result.insert("ping".to_owned(), Value::from(call.text("data").unwrap_or_default()));

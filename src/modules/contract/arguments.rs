@@ -6,11 +6,11 @@ use serde_json::{Map, Value};
 
 use crate::events::Fault;
 use crate::inventory::{Entry, Node, NodeValue, Problem, ScalarStyle, nearest, truth};
-use crate::playbook::Task;
+use crate::playbook::{Task, is_all_template};
 use crate::playbook::template::text_of;
 
 use crate::Failure;
-use crate::contract::row::{Argument, Row, Shape};
+use crate::contract::row::{Argument, Row, RunsOn, Shape};
 
 /// The key under which free-form text is stored.
 pub const FREE_FORM: &str = "_raw_params";
@@ -37,7 +37,7 @@ pub fn as_written<'t>(task: &'t Task, row: &Row) -> Cow<'t, Node> {
     let mut found = Vec::new();
     let mut kept: Vec<Entry> = Vec::new();
     for entry in entries {
-        let Some(text) = entry.value.as_str().filter(|_| entry.key == FREE_FORM) else {
+        let Some(text) = entry.value.as_str().filter(|_| entry.key == FREE_FORM && entry.value.tag.is_none()) else {
             kept.push(entry.clone());
             continue;
         };
@@ -103,50 +103,86 @@ pub fn is_template(text: &str) -> bool {
     crate::playbook::template::is_template(text)
 }
 
-/// Checks a task's arguments before the run.
+/// Checks a task's arguments before the run, and returns what the module fails for.
 #[must_use]
 pub fn check_args(task: &Task, row: &Row) -> Vec<Problem> {
     let args = as_written(task, row);
     let entries = args.as_mapping().unwrap_or_default();
     let mut problems = Vec::new();
-    let mut seen: Vec<(&str, &Entry)> = Vec::new();
-    for entry in entries {
-        if entry.key == FREE_FORM && row.free_form.is_some() {
-            continue;
-        }
-        let Some(argument) = row.argument(&entry.key) else {
-            // An argument that only other releases of Ansible have may be omitted here.
-            if !row.open && !may_be_omitted(&entry.value) {
-                problems.push(unknown(row, entry));
+    for entry in entries.iter().filter(|entry| entry.key != FREE_FORM || row.free_form.is_none()) {
+        match row.argument(&entry.key) {
+            Some(argument) if !is_collection_for_text(argument, &entry.value) => {
+                problems.extend(wrong_shape(row, argument, &entry.value));
             }
-            continue;
-        };
-        if let Some((_, first)) = seen.iter().find(|(name, _)| *name == argument.name) {
+            // An argument that only other releases of Ansible have may be omitted here.
+            None if !row.open && !may_be_omitted(&entry.value) => problems.push(unknown(row, entry)),
+            _ => {}
+        }
+    }
+    // A template may give all that is missing.
+    let is_whole = task.computed.arguments.is_empty();
+    let find = |name: &str| entries.iter().find(|entry| primary(row, &entry.key) == name).map(|entry| &entry.value);
+    for argument in row.arguments.iter().filter(|argument| argument.required && is_whole) {
+        if find(argument.name).is_none() {
+            let missing = format!("{} needs `{}`", row.name, argument.name);
+            problems.push(Problem::new(&task.module_place, missing).help(argument.doc));
+        }
+    }
+    for (names, needed) in row.one_of {
+        let given: Vec<&Node> = names.iter().filter_map(|name| find(name)).collect();
+        if given.iter().filter(|value| is_surely_set(value)).count() > 1 {
+            problems.push(Problem::new(&task.module_place, only_one_of(row, names)));
+        } else if given.is_empty() && *needed && is_whole {
+            problems.push(Problem::new(&task.module_place, one_of(row, names)));
+        }
+    }
+    problems
+}
+
+/// Returns what is probably a mistake in a task's arguments, although the module accepts it.
+#[must_use]
+pub fn odd_args(task: &Task, row: &Row) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let mut seen: Vec<(&str, &Entry)> = Vec::new();
+    for entry in task.args.as_mapping().unwrap_or_default() {
+        let Some(argument) = row.argument(&entry.key) else { continue };
+        if let Some((_, first)) = seen.iter().find(|(name, _)| *name == argument.name && !row.open) {
             let twice = format!("`{}` and `{}` are the same argument", first.key, entry.key);
             problems.push(Problem::new(&entry.key_place, twice).related(&first.key_place, "first given here"));
         }
         seen.push((argument.name, entry));
-        problems.extend(wrong_shape(row, argument, &entry.value));
-    }
-    let given =
-        |name: &str| seen.iter().any(|(known, _)| *known == name) || entries.iter().any(|entry| entry.key == name);
-    for argument in row.arguments.iter().filter(|argument| argument.required && !given(argument.name)) {
-        let missing = format!("{} needs `{}`", row.name, argument.name);
-        problems.push(Problem::new(&task.module_place, missing).help(argument.doc));
-    }
-    for (names, needed) in row.one_of {
-        let count = names.iter().filter(|name| given(name)).count();
-        // `x: "{{ v | default(omit) }}"` may omit the argument: how many remain is known only after rendering.
-        let may_go = |name: &&&str| entries.iter().any(|entry| entry.key == **name && may_be_omitted(&entry.value));
-        let sure = count - names.iter().filter(may_go).count().min(count);
-        let list = names.join("`, `").replace(FREE_FORM, "free form text");
-        if sure > 1 {
-            problems.push(Problem::new(&task.module_place, format!("{} takes only one of `{list}`", row.name)));
-        } else if count == 0 && *needed {
-            problems.push(Problem::new(&task.module_place, format!("{} needs one of `{list}`", row.name)));
+        if is_collection_for_text(argument, &entry.value) {
+            problems.extend(wrong_shape(row, argument, &entry.value));
         }
     }
     problems
+}
+
+/// Returns the name under which a module gets an argument.
+fn primary<'k>(row: &Row, key: &'k str) -> &'k str {
+    row.argument(key).map_or(key, |argument| argument.name)
+}
+
+/// Whether a value is a list or a mapping, which becomes the text that Python prints, as in Ansible.
+fn is_collection_for_text(argument: &Argument, value: &Node) -> bool {
+    takes_any_text(argument) && matches!(value.value, NodeValue::Sequence(_) | NodeValue::Mapping(_))
+}
+
+fn takes_any_text(argument: &Argument) -> bool {
+    argument.shape == Shape::Text && argument.choices.is_empty() && argument.refused.is_none()
+}
+
+/// Whether an argument has a value, whatever the variables are. A template may give null, an empty text or `omit`.
+fn is_surely_set(value: &Node) -> bool {
+    !matches!(value.value, NodeValue::Null) && value.as_str().is_none_or(|text| !text.is_empty() && !is_all_template(text))
+}
+
+fn only_one_of(row: &Row, names: &[&str]) -> String {
+    format!("{} takes only one of `{}`", row.name, names.join("`, `").replace(FREE_FORM, "free form text"))
+}
+
+fn one_of(row: &Row, names: &[&str]) -> String {
+    format!("{} needs one of `{}`", row.name, names.join("`, `").replace(FREE_FORM, "free form text"))
 }
 
 /// Whether a template in the value may omit the argument.
@@ -187,36 +223,74 @@ fn holds_template(node: &Node) -> bool {
 /// # Errors
 /// If an argument is invalid, missing or unknown.
 pub fn complete(row: &Row, rendered: Map<String, Value>) -> Result<Map<String, Value>, Failure> {
-    let wrong = |why: String| Failure::new(Fault::Failed, format!("{}: {why}", row.name));
+    check_names(row, &rendered)?;
+    let given: Vec<String> = rendered.keys().cloned().collect();
     let mut args = Map::new();
     for (key, value) in rendered {
+        let is_beside = |name: &str| key != name && given.iter().any(|other| other == name);
         match row.argument(&key) {
-            Some(_) if value.is_null() => {}
-            Some(argument) => {
-                // Written ones are refused before the run; those of a template become the text that Python prints, as in Ansible.
-                let is_made = matches!(argument.shape, Shape::Text) && (value.is_array() || value.is_object());
-                let value = if is_made { text_of(&value).into() } else { value };
-                let value = coerce(argument, value).map_err(|why| wrong(format!("`{key}` {why}")))?;
-                args.insert(argument.name.to_owned(), value);
+            // Where any name is an argument, an alias is one of its own beside the primary name.
+            Some(argument) if !(row.open && is_beside(argument.name)) => {
+                let keeps_null = argument.shape == Shape::Any && row.place == RunsOn::Control;
+                // As in Ansible, an alias takes precedence.
+                let is_overridden = key == argument.name && !row.open && args.contains_key(argument.name);
+                if (keeps_null || !value.is_null()) && !is_overridden {
+                    args.insert(argument.name.to_owned(), converted(row, argument, &key, value)?);
+                }
             }
-            None if row.open || (key == FREE_FORM && row.free_form.is_some()) => {
-                args.insert(key, value);
-            }
-            None => return Err(wrong(format!("no argument `{key}`"))),
+            _ => drop(args.insert(key, value)),
         }
     }
+    check_sets(row, &given, &args)?;
     for argument in row.arguments {
-        if args.contains_key(argument.name) {
-            continue;
-        }
-        if let Some(default) = argument.default {
-            let value = coerce(argument, Value::from(default)).map_err(wrong)?;
-            args.insert(argument.name.to_owned(), value);
-        } else if argument.required {
-            return Err(wrong(format!("`{}` is missing", argument.name)));
+        if let Some(default) = argument.default.filter(|_| !args.contains_key(argument.name)) {
+            args.insert(argument.name.to_owned(), converted(row, argument, argument.name, Value::from(default))?);
         }
     }
     Ok(args)
+}
+
+/// Fails if the module does not have one of the arguments.
+fn check_names(row: &Row, rendered: &Map<String, Value>) -> Result<(), Failure> {
+    let is_known = |key: &str| row.open || row.argument(key).is_some() || (key == FREE_FORM && row.free_form.is_some());
+    let mut unknown: Vec<&str> = rendered.keys().map(String::as_str).filter(|key| !is_known(key)).collect();
+    let Some(first) = unknown.first() else { return Ok(()) };
+    let failure = Failure::new(Fault::Failed, format!("{}: no argument `{first}`", row.name));
+    unknown.sort_unstable();
+    Err(failure.registered_as(format!("Unsupported parameters for ({}) module: {}", row.name, unknown.join(", "))))
+}
+
+/// Fails if an argument is missing, or excludes another one. `given` has the keys of the task, also those without a value.
+fn check_sets(row: &Row, given: &[String], args: &Map<String, Value>) -> Result<(), Failure> {
+    let is_set = |name: &str| args.get(name).is_some_and(|value| !value.is_null() && value != "");
+    if let Some((names, _)) = row.one_of.iter().find(|(names, _)| names.iter().filter(|name| is_set(name)).count() > 1) {
+        let failure = Failure::new(Fault::Failed, only_one_of(row, names));
+        return Err(failure.registered_as(format!("parameters are mutually exclusive: {}", names.join("|"))));
+    }
+    let required = row.arguments.iter().filter(|argument| argument.required && argument.default.is_none());
+    let mut missing: Vec<&str> = required.map(|argument| argument.name).filter(|name| !args.contains_key(*name)).collect();
+    if let Some(first) = missing.first() {
+        let failure = Failure::new(Fault::Failed, format!("{}: `{first}` is missing", row.name));
+        missing.sort_unstable();
+        return Err(failure.registered_as(format!("missing required arguments: {}", missing.join(", "))));
+    }
+    let is_given = |names: &[&str]| given.iter().any(|key| names.contains(&primary(row, key)));
+    let Some((names, _)) = row.one_of.iter().find(|(names, needed)| *needed && !is_given(names)) else { return Ok(()) };
+    let failure = Failure::new(Fault::Failed, one_of(row, names));
+    Err(failure.registered_as(format!("one of the following is required: {}", names.join(", "))))
+}
+
+/// Converts a rendered value, which the task has given as `key`, to the argument's shape.
+fn converted(row: &Row, argument: &Argument, key: &str, value: Value) -> Result<Value, Failure> {
+    let is_collection = argument.shape == Shape::Text && (value.is_array() || value.is_object());
+    let value = if is_collection { text_of(&value).into() } else { value };
+    let choice = (!argument.choices.is_empty() && argument.refused.is_none()).then(|| text_of(&value));
+    coerce(argument, value).map_err(|why| {
+        let failure = Failure::new(Fault::Failed, format!("{}: `{key}` {why}", row.name));
+        let Some(choice) = choice else { return failure };
+        let choices = argument.choices.join(", ");
+        failure.registered_as(format!("value of {} must be one of: {choices}, got: {choice}", argument.name))
+    })
 }
 
 /// Converts the value to the argument's shape, or says what is wrong with it.
@@ -249,7 +323,7 @@ fn shaped(argument: &Argument, value: Value) -> Result<Value, String> {
             Value::Object(_) => value,
             Value::String(text) => match serde_json::from_str(&text) {
                 Ok(Value::Object(map)) => Value::Object(map),
-                _ => return Err("must be a mapping, not text".to_owned()),
+                _ => Value::Object(pairs(&text).ok_or("must be a mapping, not text")?),
             },
             other => return Err(format!("must be a mapping, not {other}")),
         },
@@ -264,6 +338,20 @@ fn shaped(argument: &Argument, value: Value) -> Result<Value, String> {
     let near = nearest(&chosen, argument.choices.iter().copied());
     let near = near.map(|near| format!("; did you mean `{near}`?")).unwrap_or_default();
     Err(format!("must be one of {}, not `{chosen}`{near}", argument.choices.join(", ")))
+}
+
+/// Reads a mapping that is written as `key=value` words, with blanks or commas between them.
+fn pairs(text: &str) -> Option<Map<String, Value>> {
+    let mut quote = None;
+    let is_between = |c: char| {
+        if matches!(c, '"' | '\'') && quote.is_none_or(|open| open == c) {
+            quote = quote.xor(Some(c));
+        }
+        quote.is_none() && matches!(c, ' ' | ',')
+    };
+    let words = text.split(is_between).filter(|word| !word.is_empty());
+    let pairs = words.map(|word| word.split_once('=').map(|(key, value)| (key.to_owned(), unquoted(value).into())));
+    pairs.collect::<Option<Map<String, Value>>>().filter(|pairs| !pairs.is_empty())
 }
 
 /// Returns the only choice that means the same as a bool: YAML reads `upgrade: yes` as one.

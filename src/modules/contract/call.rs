@@ -44,6 +44,10 @@ impl Outcome {
 #[doc(hidden)]
 pub const NOT_ASKED: &str = "not_asked";
 
+/// The return value of a failure that [`Failure::unjudged`] has marked.
+#[doc(hidden)]
+pub const UNJUDGED: &str = "_quorate_unjudged";
+
 /// Why a module failed.
 #[derive(Clone, Debug)]
 pub struct Failure {
@@ -51,7 +55,7 @@ pub struct Failure {
     pub fault: Fault,
     /// The host, what happened there, and the next step.
     pub cause: Box<Cause>,
-    /// The cause in words, as playbooks see it. The methods keep both in step.
+    /// The cause in words, as playbooks see it. Where the two differ, output shows the cause.
     pub msg: String,
     /// The return values other than `msg`.
     pub result: Map<String, Value>,
@@ -264,6 +268,20 @@ impl Failure {
     #[must_use]
     pub fn lost(msg: impl Into<String>) -> Self {
         Self { lost: true, ..Self::new(Fault::Unreachable, msg) }
+    }
+
+    /// Sets the `msg` that playbooks see, for those that compare it with Ansible's. Output still shows the cause.
+    #[must_use]
+    pub fn registered_as(self, msg: impl Into<String>) -> Self {
+        Self { msg: msg.into(), ..self }
+    }
+
+    /// Marks a failure that is not the module's answer, such as a template that cannot be rendered. `failed_when`, `changed_when` and `until` do not
+    /// apply to it.
+    #[must_use]
+    pub fn unjudged(mut self) -> Self {
+        self.result.insert(UNJUDGED.to_owned(), Value::from(true));
+        self
     }
 
     /// Adds return values to the failure.

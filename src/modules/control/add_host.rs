@@ -46,18 +46,19 @@ impl Module for AddHost {
             if name.is_empty() {
                 return Err(Failure::new(Fault::Failed, "add_host: the name is empty"));
             }
-            let groups = call.args.remove("groups").unwrap_or_else(|| json!([]));
+            let mut groups = call.args.remove("groups").unwrap_or_else(|| json!([]));
+            groups.as_array_mut().into_iter().for_each(|groups| groups.retain(|group| group != ""));
             call.args.remove("name");
             let mut vars: Map<String, Value> = call.args;
-            // `host:2222`, but not an IPv6 address.
+            // `host:2222` or `[::1]:2222`, but not an IPv6 address.
             let (host, port) = match name.rsplit_once(':') {
-                Some((host, port)) if !host.contains(':') && port.parse::<u16>().is_ok() => {
-                    (host.to_owned(), port.parse::<u16>().ok())
+                Some((host, port)) if (!host.contains(':') || host.ends_with(']')) && port.parse::<u16>().is_ok() => {
+                    (host.trim_matches(['[', ']']).to_owned(), port.parse::<u16>().ok())
                 }
                 _ => (name, None),
             };
             if let Some(port) = port {
-                vars.entry("ansible_port").or_insert_with(|| json!(port));
+                vars.insert("ansible_ssh_port".to_owned(), json!(port));
             }
             let added = json!({"host_name": host, "groups": groups, "host_vars": vars});
             Ok(Outcome {

@@ -3,9 +3,11 @@
 use serde_json::{Map, Value};
 
 use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::events::{Fault, VERBOSE_ALWAYS};
-use crate::inventory::{Node, NodeValue};
-use crate::playbook::Expression;
+use crate::control::conditions::{Evaluator, expression, text_node, untrusted};
+use crate::control::fail::failure;
+use crate::events::{Fault, Kind, VERBOSE_ALWAYS};
+use crate::inventory::{Node, NodeValue, Problem};
+use crate::playbook::is_all_template;
 use crate::transport::BoxFuture;
 use crate::{Call, Failure, Module, Outcome};
 
@@ -29,15 +31,14 @@ struct Assert;
 impl Module for Assert {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            for condition in conditions(call.written.get("that")) {
-                let holds = call.templates.holds(std::slice::from_ref(&condition), call.scope);
-                let holds = holds.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))?;
-                if !holds {
+            let evaluator = Evaluator::of(&call);
+            for condition in call.written.get("that").map(|that| conditions(&evaluator, that)).unwrap_or_default() {
+                if !holds(&call, &evaluator, &condition)? {
                     return Err(refused(&call, &condition));
                 }
             }
             let mut result = Map::new();
-            let said = call.args.get("success_msg").cloned();
+            let said = call.args.get("success_msg").filter(|said| !said.is_null()).cloned();
             result.insert("msg".to_owned(), said.unwrap_or_else(|| Value::from("All assertions passed")));
             if call.flag("quiet") {
                 result.insert(VERBOSE_ALWAYS.to_owned(), Value::from(false));
@@ -47,32 +48,54 @@ impl Module for Assert {
     }
 }
 
-fn refused(call: &Call<'_>, condition: &Expression) -> Failure {
-    let said = call.args.get("fail_msg");
-    let words = match said {
-        Some(Value::String(text)) => text.clone(),
-        Some(other) => other.to_string(),
-        None => "Assertion failed".to_owned(),
-    };
-    let mut result = Map::new();
-    result.insert("evaluated_to".to_owned(), Value::from(false));
-    result.insert("assertion".to_owned(), Value::from(condition.text.as_str()));
-    Failure::new(Fault::Failed, words).with(result)
+/// Returns the conditions in `that`: one, a list, or a template that gives a list. They are not rendered, since one may guard the next.
+fn conditions(evaluator: &Evaluator<'_>, that: &Node) -> Vec<Node> {
+    let followed = evaluator.followed(that);
+    if let Some(items) = followed.as_sequence() {
+        return items.iter().map(|item| Node { tag: item.tag.clone().or(followed.tag.clone()), ..item.clone() }).collect();
+    }
+    let template = that.as_str().filter(|text| that.tag.is_none() && is_all_template(text));
+    let value = template.and_then(|_| evaluator.templates.value(that, evaluator.scope).ok());
+    let Some(Value::Array(items)) = value else { return vec![that.clone()] };
+    let mut conditions = Vec::new();
+    for item in items {
+        let mut node = match item {
+            Value::Bool(holds) => Node::new(&that.place, NodeValue::Bool(holds)),
+            Value::String(text) => text_node(&that.place, &text),
+            other => text_node(&that.place, &other.to_string()),
+        };
+        evaluator.mark_data(&mut node, template.unwrap_or_default());
+        conditions.push(node);
+    }
+    conditions
 }
 
-/// Returns the conditions as written: an expression is evaluated, but never the text that a template in it produced.
-fn conditions(that: Option<&Node>) -> Vec<Expression> {
-    let Some(that) = that else { return Vec::new() };
-    let nodes = that.as_sequence().unwrap_or(std::slice::from_ref(that));
-    nodes
-        .iter()
-        .map(|node| {
-            let text = match &node.value {
-                NodeValue::String(text, _) => text.clone(),
-                NodeValue::Bool(b) => b.to_string(),
-                _ => node.to_json().to_string(),
-            };
-            Expression { place: node.place.clone(), text }
-        })
-        .collect()
+fn holds(call: &Call<'_>, evaluator: &Evaluator<'_>, condition: &Node) -> Result<bool, Failure> {
+    let wrong = |problem: Problem| Failure::new(Fault::Failed, problem.to_string()).unjudged();
+    let place = &condition.place;
+    let text = match &condition.value {
+        NodeValue::Bool(holds) => return Ok(*holds),
+        _ if condition.tag.is_some() => return Err(wrong(untrusted(place))),
+        NodeValue::String(text, _) if !text.trim().is_empty() => text.clone(),
+        NodeValue::String(..) | NodeValue::Null => {
+            let empty = wrong(Problem::new(place, "the condition is empty"));
+            return Err(empty.registered_as("Empty conditional expressions are not allowed."));
+        }
+        NodeValue::Mapping(_) => {
+            return Err(wrong(Problem::new(place, "a condition must be text, not a mapping: put it in quotes")));
+        }
+        _ => condition.to_json().to_string(),
+    };
+    let verdict = evaluator.judge(&[expression(place, &text)]).map_err(wrong)?;
+    for (_, kind) in &verdict.loose {
+        (call.say)(Kind::Warning { text: format!("{place}: the condition `{text}` gives {kind}, not true or false") })?;
+    }
+    Ok(verdict.holds())
+}
+
+fn refused(call: &Call<'_>, condition: &Node) -> Failure {
+    let mut refusal = failure(call.args.get("fail_msg"), "Assertion failed");
+    refusal.result.insert("evaluated_to".to_owned(), Value::from(false));
+    refusal.result.insert("assertion".to_owned(), condition.to_json());
+    refusal
 }

@@ -1,10 +1,12 @@
 //! `debug`: shows a text or the value of an expression.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
+use crate::contract::arguments::is_template;
 use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
+use crate::control::conditions::{Evaluator, text_node, untrusted};
 use crate::events::Fault;
-use crate::inventory::{Node, NodeValue, ScalarStyle};
+use crate::inventory::{Node, NodeValue, Problem};
 use crate::transport::BoxFuture;
 use crate::{Call, Failure, Module, Outcome};
 
@@ -33,39 +35,45 @@ impl Module for Debug {
             if i64::from(call.verbosity) < wanted {
                 let why = "Verbosity threshold not met.";
                 result.insert("skipped_reason".to_owned(), Value::from(why));
+                result.insert("msg".to_owned(), Value::from(why));
                 return Ok(Outcome { skipped: Some(why.to_owned()), result, ..Outcome::default() });
             }
-            match call.args.get("var") {
-                Some(Value::String(expression)) => {
-                    result.insert(expression.clone(), value_of(&call, expression)?);
-                }
-                // The template is already rendered: `var: "{{ x }}"` shows x itself.
-                Some(value) => {
-                    result.insert(value.to_string(), value.clone());
-                }
-                None => {
-                    let msg = call.args.get("msg").cloned().unwrap_or_else(|| Value::from("Hello world!"));
-                    result.insert("msg".to_owned(), msg);
-                }
+            let var = call.args.get("var").filter(|var| !var.is_null() && *var != "");
+            if let (Some(var), Some(written)) = (var, call.written.get("var")) {
+                let shown = shown(&call, var, written);
+                result = shown.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()).unjudged())?;
+            } else {
+                let msg = call.args.get("msg").cloned().unwrap_or_else(|| Value::from("Hello world!"));
+                result.extend((!msg.is_null()).then(|| ("msg".to_owned(), msg)));
             }
             Ok(Outcome { result, ..Outcome::default() })
         })
     }
 }
 
-/// Returns the expression's value; an undefined name is shown as such and is not a failure, as in Ansible.
-fn value_of(call: &Call<'_>, expression: &str) -> Result<Value, Failure> {
-    let place = call.written.get("var").map_or(&call.written.place, |node| &node.place);
-    let written = call.written.get("var").and_then(Node::as_str);
-    if written.is_none_or(crate::contract::arguments::is_template) {
-        // The argument is already rendered; text from a host is data and is not evaluated again.
-        return Ok(Value::from(expression));
+/// Returns the expression in `var` with its value. An undefined name is shown as such and is not a failure, as in Ansible.
+fn shown(call: &Call<'_>, var: &Value, written: &Node) -> Result<Map<String, Value>, Problem> {
+    let place = &written.place;
+    let (Some(expression), Some(template)) = (var.as_str(), written.as_str()) else {
+        let message = "`var` is not a string and conversion is not allowed: write the expression without braces, or use `msg`";
+        return Err(Problem::new(place, message));
+    };
+    if written.tag.is_some() || (is_template(template) && !Evaluator::of(call).is_written(expression, template)) {
+        return Err(untrusted(place));
     }
-    let text = format!("{{{{ {expression} }}}}");
-    let node = Node::new(place, NodeValue::String(text, ScalarStyle::Quoted));
-    match call.templates.value(&node, call.scope) {
-        Ok(value) => Ok(value),
-        Err(problem) if problem.message.contains("undefined") => Ok(Value::from("VARIABLE IS NOT DEFINED!")),
-        Err(problem) => Err(Failure::new(Fault::Failed, problem.to_string())),
-    }
+    // A list leaves `omit` out, and keeps null.
+    let list = NodeValue::Sequence(vec![text_node(place, &format!("{{{{ {expression} }}}}"))]);
+    let (value, warning) = match call.templates.value(&Node::new(place, list), call.scope) {
+        Ok(mut list) => match list.get_mut(0) {
+            Some(value) => (value.take(), None),
+            None => (Value::from("<<Omit>>"), Some(format!("`{expression}` could not be omitted"))),
+        },
+        Err(problem) if problem.message.contains("undefined") => {
+            (Value::from("VARIABLE IS NOT DEFINED!"), Some(problem.message))
+        }
+        Err(problem) => return Err(problem),
+    };
+    let mut result = Map::from_iter(warning.map(|text| ("warnings".to_owned(), json!([text]))));
+    result.insert(expression.to_owned(), value);
+    Ok(result)
 }

@@ -3,6 +3,8 @@
 pub mod add_host;
 pub mod assert;
 pub mod async_status;
+pub(crate) mod computed;
+pub mod conditions;
 pub mod debug;
 pub mod fail;
 pub mod include;

@@ -18,6 +18,9 @@ pub const ROW: Row = Row {
     ..Row::new("set_fact", "sets variables of the host for the rest of the run")
 };
 
+/// Words that a template never reads as a variable.
+const RESERVED: [&str; 7] = ["true", "false", "none", "True", "False", "None", "not"];
+
 struct SetFact;
 
 impl Module for SetFact {
@@ -25,13 +28,9 @@ impl Module for SetFact {
         Box::pin(async move {
             call.args.remove("cacheable");
             if call.args.is_empty() {
-                return Err(Failure::new(Fault::Failed, "set_fact: no variable was given"));
+                return Err(Failure::new(Fault::Failed, "set_fact: no variable was given").unjudged());
             }
-            if let Some(name) = call.args.keys().find(|name| !is_name(name)) {
-                let msg =
-                    format!("set_fact: `{name}` is not a variable name (letters, digits and `_`, no digit first)");
-                return Err(Failure::new(Fault::Failed, msg));
-            }
+            check_names("set_fact", &call.args)?;
             let mut result = Map::new();
             result.insert("ansible_facts".to_owned(), Value::Object(call.args));
             Ok(Outcome { result, ..Outcome::default() })
@@ -39,7 +38,17 @@ impl Module for SetFact {
     }
 }
 
-pub(crate) fn is_name(text: &str) -> bool {
+/// Fails unless all keys are valid variable names.
+pub(super) fn check_names(module: &str, variables: &Map<String, Value>) -> Result<(), Failure> {
+    let Some(name) = variables.keys().find(|name| !is_name(name) || RESERVED.contains(&name.as_str())) else {
+        return Ok(());
+    };
+    let what = format!("{module}: `{name}` is not a variable name (letters, digits and `_`, no digit first)");
+    let of_type = if name.parse::<i64>().is_ok() { " of type 'int'" } else { "" };
+    Err(Failure::new(Fault::Failed, what).registered_as(format!("Invalid variable name '{name}'{of_type}.")).unjudged())
+}
+
+fn is_name(text: &str) -> bool {
     let mut chars = text.chars();
     chars.next().is_some_and(|c| c.is_ascii_alphabetic() || c == '_')
         && chars.all(|c| c.is_ascii_alphanumeric() || c == '_')

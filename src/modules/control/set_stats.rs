@@ -2,8 +2,9 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::contract::arguments::boolean;
 use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::control::set_fact::is_name;
+use crate::control::set_fact::check_names;
 use crate::events::Fault;
 use crate::transport::BoxFuture;
 use crate::{Call, Failure, Module, Outcome};
@@ -11,9 +12,9 @@ use crate::{Call, Failure, Module, Outcome};
 /// The table row of `set_stats`.
 pub const ROW: Row = Row {
     arguments: &[
-        Argument::new("data", Shape::Mapping, "the values, by their names").required(),
-        Argument::new("per_host", Shape::Bool, "the values are those of the host, not of the run").default("no"),
-        Argument::new("aggregate", Shape::Bool, "add to values of the same name instead of replacing them")
+        Argument::new("data", Shape::Any, "a mapping of names to values"),
+        Argument::new("per_host", Shape::Any, "the values are those of the host, not of the run").default("no"),
+        Argument::new("aggregate", Shape::Any, "add to values of the same name instead of replacing them")
             .default("yes"),
     ],
     returns: &[("ansible_stats", "a mapping with `data`, `per_host` and `aggregate`")],
@@ -28,13 +29,14 @@ struct SetStats;
 impl Module for SetStats {
     fn run<'a>(&'a self, mut call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let data = call.args.remove("data").unwrap_or_default();
-            if let Some(name) = data.as_object().into_iter().flat_map(Map::keys).find(|name| !is_name(name)) {
-                let what = "is not a variable name (letters, digits and `_`, no digit first)";
-                return Err(Failure::new(Fault::Failed, format!("set_stats: `{name}` {what}")));
-            }
-            let stats: Value =
-                json!({"aggregate": call.flag("aggregate"), "data": data, "per_host": call.flag("per_host")});
+            let Value::Object(data) = call.args.remove("data").unwrap_or_else(|| json!({})) else {
+                let failure = Failure::new(Fault::Failed, "set_stats: `data` must be a mapping");
+                return Err(failure.registered_as("The 'data' option needs to be a dictionary/hash"));
+            };
+            check_names("set_stats", &data)?;
+            // As in Ansible, any other word means no.
+            let is_on = |name: &str| call.args.get(name).and_then(boolean).unwrap_or(false);
+            let stats = json!({"aggregate": is_on("aggregate"), "data": data, "per_host": is_on("per_host")});
             let result = Map::from_iter([("ansible_stats".to_owned(), stats)]);
             Ok(Outcome { result, ..Outcome::default() })
         })

@@ -66,7 +66,8 @@ pub(super) fn from_line(line: &str, keys: Keys) -> Result<Line, usize> {
         match pair(text).filter(|(key, _)| keys.include(key)) {
             Some((key, value)) => {
                 parts.text.push_str(line.get(rest_from..word.start).unwrap_or_default());
-                rest_from = word.end;
+                // The blanks and line breaks behind an argument go with it.
+                rest_from = line.len() - line.get(word.end..).unwrap_or_default().trim_start().len();
                 parts.pairs.push((key.to_owned(), unquoted(&unescaped(value)).to_owned(), word));
             }
             // A backslash that continued a line in YAML's folded text: the line feed behind it is a blank by now.
@@ -86,8 +87,9 @@ pub(super) fn from_line(line: &str, keys: Keys) -> Result<Line, usize> {
         }
     }
     parts.text.push_str(line.get(rest_from..).unwrap_or_default());
-    // Trim only the ends: blanks inside free-form text may be between quotes.
-    parts.text = parts.text.trim().to_owned();
+    // Trim only the ends: blanks inside free-form text may be between quotes. A command keeps its last line break.
+    let is_kept = |c: char| !c.is_whitespace() || (free_form && c == '\n');
+    parts.text = parts.text.trim_start().trim_end_matches(|c| !is_kept(c)).to_owned();
     Ok(parts)
 }
 
@@ -236,7 +238,8 @@ mod tests {
     #[test]
     fn keeps_the_text_of_a_free_form_module_as_written() {
         let line = from_line("echo  'a  b' FOO=1 chdir=/tmp | tee creates=/x y", Keys::BesideFreeForm).unwrap();
-        assert_eq!(line.text, "echo  'a  b' FOO=1  | tee  y");
+        assert_eq!(line.text, "echo  'a  b' FOO=1 | tee y");
+        assert_eq!(from_line("chdir=/\ncreates=x\necho\n", Keys::BesideFreeForm).unwrap().text, "echo\n");
         assert_eq!(line.pairs.len(), 2);
         let folded = from_line(r"set -e && echo 'a \ b' \ c\ d \ | cat", Keys::BesideFreeForm).unwrap();
         assert_eq!(folded.text, r"set -e && echo 'a \ b' c\ d | cat");

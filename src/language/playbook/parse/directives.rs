@@ -43,10 +43,9 @@ impl Reader<'_> {
             "port" => into.port = self.port(entry),
             "ignore_errors" => into.ignore_errors = self.switch(entry),
             "ignore_unreachable" => into.ignore_unreachable = self.switch(entry),
-            // A wrong value hides the result, too.
-            "no_log" => into.no_log = self.boolean(entry).or_else(|| Some(entry.value.clone()).filter(|node| !is_empty(node))),
-            "check_mode" => into.check_mode = self.boolean(entry),
-            "diff" => into.diff = self.boolean(entry),
+            "no_log" => into.no_log = self.flag(entry),
+            "check_mode" => into.check_mode = self.flag(entry),
+            "diff" => into.diff = self.flag(entry),
             "run_once" => into.run_once = self.switch(entry),
             "delegate_facts" => into.delegate_facts = self.switch(entry),
             "throttle" => into.throttle = self.number(entry, i64::MIN, true),
@@ -57,9 +56,14 @@ impl Reader<'_> {
         true
     }
 
+    /// Reads yes or no. A wrong value is reported and kept: a wrong `no_log` hides the result, too.
+    fn flag(&mut self, entry: &Entry) -> Option<Node> {
+        self.boolean(entry).or_else(|| Some(entry.value.clone()).filter(|node| !is_empty(node)))
+    }
+
     /// Reads yes or no. Without a value, the keyword is off, whatever the block or the play says.
     fn switch(&mut self, entry: &Entry) -> Option<Node> {
-        self.boolean(entry).or_else(|| reset(entry).map(|node| Node { value: NodeValue::Bool(false), ..node }))
+        self.flag(entry).or_else(|| reset(entry).map(|node| Node { value: NodeValue::Bool(false), ..node }))
     }
 
     /// Reads the name of a connection, without `ansible.builtin.`.

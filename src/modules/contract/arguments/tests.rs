@@ -49,7 +49,8 @@ fn a_misspelt_argument_gets_the_nearest_name() {
 #[test]
 fn missing_and_duplicate_arguments_are_reported() {
     assert!(problems("assert", "{quiet: yes}")[0].starts_with("assert needs `that`"));
-    assert_eq!(problems("assert", "{that: x, msg: a, fail_msg: b}").len(), 1);
+    let twice = task("assert", "{that: x, msg: a, fail_msg: b}");
+    assert_eq!((check_args(&twice, &crate::assert::ROW).len(), odd_args(&twice, &crate::assert::ROW).len()), (0, 1));
     assert_eq!(problems("debug", "{msg: a, var: b}"), ["debug takes only one of `msg`, `var`"]);
     assert_eq!(problems("command", "{chdir: /}"), ["command needs one of `free form text`, `cmd`, `argv`"]);
 }
@@ -75,6 +76,12 @@ fn words_for_booleans_are_converted_and_defaults_added() {
     assert_eq!(complete(row, given).unwrap()["quiet"], json!(true));
     let given = json!({"that": true, "quiet": "perhaps"}).as_object().unwrap().clone();
     assert!(complete(row, given).unwrap_err().msg.contains("yes or no"));
+}
+
+#[test]
+fn a_mapping_may_be_written_as_words() {
+    assert_eq!(pairs("a=1, b='2, 3' c=d=e").map(Value::Object), Some(json!({"a": "1", "b": "2, 3", "c": "d=e"})));
+    assert_eq!((pairs("a=1 b"), pairs("")), (None, None));
 }
 
 #[test]
