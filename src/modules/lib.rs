@@ -20,10 +20,10 @@ use quorate_hosts::{remote, transport};
 use quorate_language::{ansible, inventory, playbook};
 use quorate_record::events;
 
-#[doc(hidden)]
-pub use contract::call::{NOT_ASKED, UNJUDGED};
 use contract::call::refused;
 pub use contract::call::{Call, Failure, Fleet, Module, Outcome, Script, Stops};
+#[doc(hidden)]
+pub use contract::call::{NOT_ASKED, UNJUDGED};
 pub use contract::kept::Kept;
 pub use contract::row::{Argument, CheckMode, NamedBy, NeedsTurn, RoleFile, Row, Shape};
 #[doc(hidden)]

@@ -11,12 +11,12 @@ use crate::engine::run::nodes::texts_of;
 use crate::engine::run::prepared::Run;
 use crate::engine::run::window::window_end;
 use crate::inventory::{Node, NodeValue, Place, Problem, Source};
-use crate::modules::arguments::{check_args, is_template};
+use crate::modules::arguments::{check_args, is_template, odd_args};
 use crate::modules::{self, AllGuards, table};
 use crate::playbook::{Directives, Handler, Item, Play, Rolling, Task, Templates, TextKind};
 
 use super::problems::{Findings, Weight, did_you_mean};
-use super::rule::{CaughtBy, Fault, Rule};
+use super::rule::{CaughtBy, Fault, Moment, Rule};
 use super::sites::{Site, is_strict_play};
 use super::trial::Trial;
 use super::walk::{action, starts_at};
@@ -56,6 +56,13 @@ pub(super) fn problems(rule: &Rule<'_>) -> Findings {
         let is_apart = !Arc::ptr_eq(&task.place.source, &before.play.place.source);
         let fault = Fault { is_optional: is_apart && may_be_skipped(rule, site), ..Fault::OF_TASK };
         found.weighed(doubts::no_module(task), || of_missing(rule, site, fault));
+        for flaw in site.chain.iter().flat_map(|directives| &directives.flaws) {
+            let is_of_loop = task.r#loop.as_ref().is_some_and(|items| items.place.is_same(&flaw.place));
+            let moment = if is_of_loop { Moment::Items } else { Moment::Task };
+            found.weighed([flaw.clone()], || rule.weigh([task], Fault { moment, ..fault }));
+        }
+        let odd = modules::find(&task.module).map(|row| odd_args(task, row)).unwrap_or_default();
+        found.weighed(odd, || rule.weigh([task], Fault { fails: &|_, _| false, ..fault }));
         let of_arguments = Fault { caught_by: CaughtBy::FailedWhen, ..fault };
         found.weighed(with_defaults(task, &site.chain), || rule.weigh([task], of_arguments));
         found.weighed(rule.run.templates.unreadable(&task.args), || rule.weigh([task], Fault::OF_TASK));
@@ -143,7 +150,7 @@ fn one(task: &Task) -> Vec<Problem> {
 /// Finds handlers that a task notifies and the play does not have. Names with templates are checked during the run.
 fn unknown_handlers(known: &[String], chain: &[&Directives]) -> Vec<Problem> {
     let mut problems = Vec::new();
-    for node in chain.iter().flat_map(|directives| &directives.notify) {
+    for node in notified(chain) {
         for one in node.as_sequence().unwrap_or(std::slice::from_ref(node)) {
             let Some(name) = one.as_str().filter(|name| !is_template(name) && !known.iter().any(|known| known == name))
             else {
@@ -247,24 +254,29 @@ fn tags_of<'p>(items: &'p [Item], known: &mut BTreeSet<&'p str>) {
     }
 }
 
-/// Returns why a task can only fail: its module, its arguments, or a template that is only rendered when the module has ended.
+/// Returns why a task can only fail before its module is called: that module is missing, a keyword is wrong, or `notify` cannot be rendered.
 pub(crate) fn flaw(run: &Run, task: &Task, chain: &[&Directives]) -> Option<Problem> {
     doubts::no_module(task)
-        .or_else(|| with_defaults(task, chain).into_iter().next())
-        .or_else(|| in_late_conditions(run, task))
+        .or_else(|| chain.iter().find_map(|directives| directives.flaws.first()).cloned())
         .or_else(|| in_notify(run, chain))
 }
 
-fn in_late_conditions(run: &Run, task: &Task) -> Option<Problem> {
+/// Returns why a condition on the result of a task can only fail.
+pub(crate) fn in_late_conditions(run: &Run, task: &Task) -> Option<Problem> {
     let judging = task.changed_when.iter().chain(&task.failed_when);
     // The other conditions of a list are only evaluated if the first holds.
     let mut conditions = judging.chain([&task.until, &task.loop_control.break_when]).filter_map(|list| list.first());
     conditions.find_map(|condition| in_text(run, &condition.text, &condition.place, TextKind::Expression))
 }
 
+/// Returns the innermost `notify`, which takes the place of those around it.
+fn notified<'c>(chain: &[&'c Directives]) -> &'c [Node] {
+    chain.iter().map(|directives| directives.notify.as_slice()).rfind(|names| !names.is_empty()).unwrap_or_default()
+}
+
 fn in_notify(run: &Run, chain: &[&Directives]) -> Option<Problem> {
     let mut names = Vec::new();
-    for node in chain.iter().flat_map(|directives| &directives.notify) {
+    for node in notified(chain) {
         texts_of(node, &mut names);
     }
     names.iter().find_map(|(text, place)| in_text(run, text, place, TextKind::Value))

@@ -7,7 +7,7 @@ use crate::events::{Restart, Variables};
 use crate::inventory::MASK;
 
 /// What a handler gets from the earlier runs that notified it on a host.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Inheritance {
     /// The run that notified it.
     pub(crate) run: String,

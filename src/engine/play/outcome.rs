@@ -8,10 +8,48 @@ use crate::engine::live::library::Inclusion;
 use crate::engine::live::members::NOT_RUN;
 use crate::engine::run::halt::{Halt, cause_of, worst};
 use crate::events::{Cause, Fault, Status, VERBOSE_ALWAYS, reason};
-use crate::modules::{Failure, Outcome};
+use crate::modules::{Failure, Outcome, UNJUDGED};
 
 /// The text that replaces a result with `no_log`.
 const CENSORED: &str = "hidden because of no_log";
+
+/// The key with which an action plugin says that its result is secret.
+const NO_LOG: &str = "_ansible_no_log";
+
+/// The key that every failed result has, and its value, as under Ansible without tracebacks.
+const EXCEPTION: &str = "exception";
+const NO_TRACEBACK: &str = "(traceback unavailable)";
+
+/// Where output differs from a registered result.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Unshown {
+    /// The keys that only the playbook sees.
+    keys: Vec<String>,
+    /// What output shows in place of `msg`.
+    own_words: Option<String>,
+    /// The differences for each item of a loop.
+    items: Vec<Self>,
+}
+
+impl Unshown {
+    fn apply(&self, result: &mut Map<String, Value>) {
+        result.retain(|key, _| !self.keys.contains(key));
+        result.extend(self.own_words.as_deref().map(|words| ("msg".to_owned(), Value::from(words))));
+        let results = result.get_mut("results").and_then(Value::as_array_mut).into_iter().flatten();
+        for (item, unshown) in results.filter_map(Value::as_object_mut).zip(&self.items) {
+            unshown.apply(item);
+        }
+    }
+}
+
+/// The failures that a task ignores.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Ignoring {
+    /// `ignore_errors`.
+    pub(crate) errors: bool,
+    /// `ignore_unreachable`.
+    pub(crate) unreachable: bool,
+}
 
 /// How a task, or one item of its loop, ended on one host.
 #[derive(Clone, Debug)]
@@ -34,8 +72,15 @@ pub(crate) struct TaskResult {
     pub(crate) cut: bool,
     /// Whether `no_log` hides the result from everything but the playbook.
     pub(crate) hidden: bool,
-    /// Whether a result that is usually shown is shown only with `-v`.
-    pub(crate) quiet: bool,
+    /// Whether the result is shown without `-v`, if that differs from what is usual for the task's module.
+    pub(crate) is_verbose: Option<bool>,
+    /// Whether the failure is not the module's answer, so that `failed_when`, `changed_when` and `until` do not apply.
+    pub(crate) is_unjudged: bool,
+    /// Whether `ignore_errors` does not apply to the failure.
+    pub(crate) is_binding: bool,
+    /// The failures that are ignored, if items decide that: in a loop, those that any item ignores.
+    pub(crate) ignoring: Option<Ignoring>,
+    pub(crate) unshown: Unshown,
     /// The files that the task includes.
     pub(crate) included: Vec<Inclusion>,
 }
@@ -62,7 +107,11 @@ impl TaskResult {
             notify: Vec::new(),
             cut: false,
             hidden: false,
-            quiet: false,
+            is_verbose: None,
+            is_unjudged: false,
+            is_binding: false,
+            ignoring: None,
+            unshown: Unshown::default(),
             included: Vec::new(),
         }
     }
@@ -80,10 +129,7 @@ impl TaskResult {
                 }
                 let status = if outcome.skipped.is_some() { Status::Skipped } else { Status::Ok };
                 result.extend(outcome.result);
-                let quiet = result.shift_remove(VERBOSE_ALWAYS) == Some(Value::from(false));
-                let mut done = Self { quiet, ..Self::of(status, None, with_lines(result)) };
-                done.diff = outcome.diff;
-                done
+                Self { diff: outcome.diff, ..Self::of(status, None, with_lines(result)).without_marks() }
             }
             Err(failure) if failure.fault == Fault::Unreachable || failure.fault == Fault::HostKey => {
                 Self { cause: Some(failure.cause), ..Self::unreachable(failure.fault, &failure.msg) }
@@ -98,10 +144,50 @@ impl TaskResult {
             Err(failure) => {
                 let mut result = start(false, true);
                 result.extend(failure.result);
-                result.insert("msg".to_owned(), Value::from(failure.msg));
-                let end = Self::of(Status::Failed, Some(failure.fault), with_lines(result));
+                if result.get("msg").is_none_or(Value::is_string) {
+                    result.insert("msg".to_owned(), Value::from(failure.msg));
+                }
+                let mut end = Self::of(Status::Failed, None, with_lines(result)).without_marks();
+                end.fail(failure.fault);
+                end.show_as(failure.cause.to_string());
                 Self { cause: Some(failure.cause), ..end }
             }
+        }
+    }
+
+    /// Takes out of the result what a module says to the engine.
+    fn without_marks(mut self) -> Self {
+        self.is_verbose = self.result.shift_remove(VERBOSE_ALWAYS).as_ref().and_then(Value::as_bool);
+        self.is_unjudged = self.result.shift_remove(UNJUDGED).is_some();
+        self.hidden = self.result.shift_remove(NO_LOG).is_some_and(|value| !value.is_null() && value != false);
+        self
+    }
+
+    /// Adds a value that the playbook sees, and output does not show.
+    pub(super) fn add_unshown(&mut self, key: &str, value: Value) {
+        self.result.insert(key.to_owned(), value);
+        self.unshown.keys.push(key.to_owned());
+    }
+
+    /// Sets what output shows in place of `msg`.
+    pub(super) fn show_as(&mut self, words: String) {
+        self.unshown.own_words = Some(words).filter(|words| self.result.get("msg").is_none_or(|msg| msg != words));
+    }
+
+    /// Marks the task as failed.
+    pub(super) fn fail(&mut self, fault: Fault) {
+        self.result.insert("failed".to_owned(), Value::from(true));
+        self.add_unshown(EXCEPTION, Value::from(NO_TRACEBACK));
+        self.status = Status::Failed;
+        self.fault = Some(fault);
+    }
+
+    /// Notes that a keyword such as `failed_when` takes the place of the module's own failure, if there is one.
+    pub(super) fn suppress_failure(&mut self, keyword: &str) {
+        if self.status == Status::Failed
+            && let Some(exception) = self.result.shift_remove(EXCEPTION)
+        {
+            self.add_unshown(&format!("{keyword}_suppressed_exception"), exception);
         }
     }
 
@@ -185,6 +271,14 @@ impl TaskResult {
         let faults: Vec<Fault> = items.iter().filter_map(|item| item.fault).collect();
         let mut all = Self::of(status, worst(&faults), Map::new());
         for item in items {
+            all.hidden |= item.hidden;
+            all.is_binding |= item.is_binding;
+            all.unshown.items.push(item.unshown);
+            if let Some(own) = item.ignoring {
+                let any = all.ignoring.get_or_insert_default();
+                any.errors |= own.errors;
+                any.unreachable |= own.unreachable;
+            }
             if item.fault.is_some() {
                 all.cause = item.cause;
             }
@@ -215,7 +309,10 @@ impl TaskResult {
 
     /// Returns the reason for the result, if it is a failure and may be shown.
     pub(crate) fn message(&self) -> Cow<'_, str> {
-        if self.hidden { Cow::Borrowed(CENSORED) } else { reason(&self.result).unwrap_or_default() }
+        if self.hidden {
+            return Cow::Borrowed(CENSORED);
+        }
+        Cow::Owned(reason(&self.shown()).unwrap_or_default().into_owned())
     }
 
     /// Returns the halt for this failure of a task on the host.
@@ -226,7 +323,7 @@ impl TaskResult {
     /// Returns the cause behind `msg`, if the task has failed and may be shown.
     pub(super) fn own_cause(&self, host: &str) -> Option<Cause> {
         self.fault.filter(|_| !self.hidden)?;
-        let message = self.result.get("msg")?.as_str()?;
+        let message = self.unshown.own_words.as_deref().or_else(|| self.result.get("msg")?.as_str())?;
         Some(cause_of(message, self.cause.as_deref(), host))
     }
 
@@ -243,7 +340,8 @@ impl TaskResult {
     pub(super) fn shown(&self) -> Map<String, Value> {
         if !self.hidden {
             let mut shown = self.result.clone();
-            shown.extend(self.quiet.then(|| (VERBOSE_ALWAYS.to_owned(), Value::from(false))));
+            self.unshown.apply(&mut shown);
+            shown.extend(self.is_verbose.map(|is_verbose| (VERBOSE_ALWAYS.to_owned(), Value::from(is_verbose))));
             return shown;
         }
         let mut shown = Map::new();
@@ -300,6 +398,28 @@ mod tests {
         let skipped = TaskResult::skipped("false");
         let keys: Vec<&String> = skipped.result.keys().collect();
         assert_eq!(keys, ["changed", "failed", "skipped", "skip_reason", "false_condition"]);
+    }
+
+    #[test]
+    fn a_result_that_says_it_is_secret_is_hidden_with_its_loop() {
+        let result = Map::from_iter([(NO_LOG.to_owned(), Value::from("yes")), ("msg".to_owned(), "secret".into())]);
+        let done = TaskResult::from_answer(Ok(Outcome { result: result.clone(), ..Outcome::default() }));
+        let failed = TaskResult::from_answer(Err(Failure::new(Fault::Failed, "secret").with(result)));
+        assert_eq!(done.result["msg"], "secret");
+        let all = TaskResult::of_items(vec![TaskResult::skipped("false"), done.clone()]);
+        for end in [done, failed, all] {
+            assert!(!format!("{:?} {}", end.shown(), end.message()).contains("secret"));
+        }
+    }
+
+    #[test]
+    fn output_has_the_cause_and_the_playbook_has_the_message() {
+        let end = TaskResult::from_answer(Err(Failure::new(Fault::Failed, "own").registered_as("Ansible's")));
+        let all = TaskResult::of_items(vec![end]);
+        assert_eq!(all.result["results"][0]["msg"], "Ansible's");
+        assert_eq!(all.result["results"][0][EXCEPTION], NO_TRACEBACK);
+        assert_eq!(all.shown()["results"][0], serde_json::json!({"changed": false, "failed": true, "msg": "own"}));
+        assert_eq!(all.message(), "own");
     }
 
     #[test]

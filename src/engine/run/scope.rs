@@ -8,11 +8,11 @@ use serde_json::{Map, Value};
 
 use crate::ansible::{Ansible, Variables};
 use crate::events::Fault;
-use crate::inventory::{Entry, Node, UnknownNames, Vars, looks};
+use crate::inventory::{Entry, Node, NodeValue, UnknownNames, Vars, looks};
 use crate::modules::Failure;
 use crate::playbook::{Directives, EngineValue, Play, Role, Scope, Variable, unrendered};
 
-use super::nodes::{Pick, innermost};
+use super::nodes::Pick;
 use super::prepared::{Planned, Run};
 use super::round::Turn;
 use super::store::{FACTS, Store};
@@ -133,6 +133,7 @@ pub(crate) static BUILT_IN: LazyLock<HashSet<&str>> = LazyLock::new(|| {
         PLAYBOOK_PYTHON,
         INTERPRETER,
         "omit",
+        "_task",
         "role_name",
         "role_path",
         "ansible_role_name",
@@ -315,9 +316,21 @@ impl<'a> HostScope<'a> {
         value.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))
     }
 
-    /// Renders a keyword from the innermost of these directives that sets it.
+    /// Renders the value of a keyword; `None` if it is `omit`.
+    pub(crate) fn unless_omitted(&self, node: &Node) -> Result<Option<Value>, Failure> {
+        let value = self.render(node)?;
+        if !value.is_null() {
+            return Ok(Some(value));
+        }
+        // A list leaves `omit` out, and keeps null.
+        let list = self.render(&Node::new(&node.place, NodeValue::Sequence(vec![node.clone()])))?;
+        Ok(list.get(0).cloned())
+    }
+
+    /// Renders a keyword from the innermost of these directives that sets it, and does not omit it.
     pub(crate) fn keyword(&self, chain: &[&Directives], pick: Pick) -> Result<Option<Value>, Failure> {
-        innermost(chain, pick).map(|node| self.render(node)).transpose()
+        let mut nodes = chain.iter().rev().filter_map(|directives| pick(directives));
+        nodes.find_map(|node| self.unless_omitted(node).transpose()).transpose()
     }
 }
 

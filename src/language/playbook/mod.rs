@@ -13,9 +13,9 @@ mod tree;
 #[expect(deprecated, reason = "the former names stay")]
 pub use former::{included_role, included_tasks, read, read_anyway};
 pub use gathering::Gathering;
-pub use parse::{Included, Parser, Search, flat, from_source, included_vars, key_values};
 #[doc(hidden)]
 pub use parse::inlined;
+pub use parse::{Included, Parser, Search, flat, from_source, included_vars, key_values};
 pub use shipped::{SHIPPED, Shipped, was_called};
 #[expect(deprecated, reason = "the former name stays")]
 pub use template::Ready;
@@ -25,6 +25,6 @@ pub use template::{EngineValue, LookupError, Scope, Templates, TextKind, Variabl
 #[doc(hidden)]
 pub use tree::is_all_template;
 pub use tree::{
-    ActionGroup, Computed, Projection, Block, Directives, Expression, Handler, HostOrder, Include, Item, LoopControl, Play, Playbook, Prompt, Role,
-    Rolling, Task, TaskOrder, Vocabulary,
+    ActionGroup, Block, Computed, Directives, Expression, Handler, HostOrder, Include, Item, LoopControl, Play,
+    Playbook, Projection, Prompt, Role, Rolling, Task, TaskOrder, Vocabulary,
 };

@@ -68,10 +68,12 @@ pub enum Stage {
 }
 
 /// The keywords of which the innermost counts.
-const KEYWORDS: [fn(&Directives) -> Option<&Node>; 16] = [
+const KEYWORDS: [fn(&Directives) -> Option<&Node>; 18] = [
     |own| own.r#become.as_ref(),
     |own| own.become_user.as_ref(),
     |own| own.become_method.as_ref(),
+    |own| own.become_exe.as_ref(),
+    |own| own.become_flags.as_ref(),
     |own| own.connection.as_ref(),
     |own| own.remote_user.as_ref(),
     |own| own.port.as_ref(),
@@ -144,7 +146,7 @@ pub fn defines(playbook: &Playbook) -> BTreeSet<String> {
 /// Returns those names of [`defines`] that come from one task.
 #[must_use]
 pub fn defined_by(task: &Task) -> Vec<String> {
-    let mut names = Vec::from_iter(task.register.clone());
+    let mut names: Vec<String> = task.registered().map(str::to_owned).collect();
     names.extend(task.include.iter().flat_map(|include| include.sets.clone()));
     if task.module == "set_fact" {
         names.extend(keys(task.args.as_mapping().unwrap_or_default()));
@@ -352,6 +354,7 @@ impl<'p> Finder<'p> {
 
     /// Adds the arguments of a task; `assert` and `debug` take expressions without braces.
     fn arguments(&mut self, task: &Task, around: &Around) {
+        task.computed.module.iter().chain(&task.computed.arguments).for_each(|node| self.node(node, around));
         for entry in task.args.as_mapping().unwrap_or_default() {
             match (task.module.as_str(), entry.key.as_str()) {
                 ("assert", "that") => self.conditions(&entry.value, around),

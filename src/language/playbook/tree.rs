@@ -374,6 +374,10 @@ pub struct Directives {
     pub become_user: Option<Node>,
     /// `become_method:`.
     pub become_method: Option<Node>,
+    /// `become_exe:`.
+    pub become_exe: Option<Node>,
+    /// `become_flags:`.
+    pub become_flags: Option<Node>,
     /// `connection:`.
     pub connection: Option<Node>,
     /// `remote_user:`.

@@ -6,8 +6,8 @@ use serde_json::{Map, Value};
 
 use crate::events::Fault;
 use crate::inventory::{Entry, Node, NodeValue, Problem, ScalarStyle, nearest, truth};
-use crate::playbook::{Task, is_all_template};
 use crate::playbook::template::text_of;
+use crate::playbook::{Task, is_all_template};
 
 use crate::Failure;
 use crate::contract::row::{Argument, Row, RunsOn, Shape};
@@ -174,7 +174,8 @@ fn takes_any_text(argument: &Argument) -> bool {
 
 /// Whether an argument has a value, whatever the variables are. A template may give null, an empty text or `omit`.
 fn is_surely_set(value: &Node) -> bool {
-    !matches!(value.value, NodeValue::Null) && value.as_str().is_none_or(|text| !text.is_empty() && !is_all_template(text))
+    !matches!(value.value, NodeValue::Null)
+        && value.as_str().is_none_or(|text| !text.is_empty() && !is_all_template(text))
 }
 
 fn only_one_of(row: &Row, names: &[&str]) -> String {
@@ -263,12 +264,14 @@ fn check_names(row: &Row, rendered: &Map<String, Value>) -> Result<(), Failure> 
 /// Fails if an argument is missing, or excludes another one. `given` has the keys of the task, also those without a value.
 fn check_sets(row: &Row, given: &[String], args: &Map<String, Value>) -> Result<(), Failure> {
     let is_set = |name: &str| args.get(name).is_some_and(|value| !value.is_null() && value != "");
-    if let Some((names, _)) = row.one_of.iter().find(|(names, _)| names.iter().filter(|name| is_set(name)).count() > 1) {
+    if let Some((names, _)) = row.one_of.iter().find(|(names, _)| names.iter().filter(|name| is_set(name)).count() > 1)
+    {
         let failure = Failure::new(Fault::Failed, only_one_of(row, names));
         return Err(failure.registered_as(format!("parameters are mutually exclusive: {}", names.join("|"))));
     }
     let required = row.arguments.iter().filter(|argument| argument.required && argument.default.is_none());
-    let mut missing: Vec<&str> = required.map(|argument| argument.name).filter(|name| !args.contains_key(*name)).collect();
+    let mut missing: Vec<&str> =
+        required.map(|argument| argument.name).filter(|name| !args.contains_key(*name)).collect();
     if let Some(first) = missing.first() {
         let failure = Failure::new(Fault::Failed, format!("{}: `{first}` is missing", row.name));
         missing.sort_unstable();

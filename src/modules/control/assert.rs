@@ -52,7 +52,10 @@ impl Module for Assert {
 fn conditions(evaluator: &Evaluator<'_>, that: &Node) -> Vec<Node> {
     let followed = evaluator.followed(that);
     if let Some(items) = followed.as_sequence() {
-        return items.iter().map(|item| Node { tag: item.tag.clone().or(followed.tag.clone()), ..item.clone() }).collect();
+        return items
+            .iter()
+            .map(|item| Node { tag: item.tag.clone().or(followed.tag.clone()), ..item.clone() })
+            .collect();
     }
     let template = that.as_str().filter(|text| that.tag.is_none() && is_all_template(text));
     let value = template.and_then(|_| evaluator.templates.value(that, evaluator.scope).ok());

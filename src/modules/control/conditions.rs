@@ -33,9 +33,13 @@ impl Origins {
 
 /// Evaluates conditions with the variables of one host.
 pub struct Evaluator<'a> {
+    /// The template engine.
     pub templates: &'a Templates,
+    /// The variables.
     pub scope: &'a dyn Scope,
+    /// What those variables were made from that tasks have set.
     pub origins: Arc<Origins>,
+    /// The host.
     pub host: &'a str,
 }
 
@@ -131,7 +135,8 @@ impl<'a> Evaluator<'a> {
 
 /// Returns the problem with a text that is data, where an expression must be.
 pub(crate) fn untrusted(place: &Place) -> Problem {
-    let message = "an untrusted template or expression: only a text that is written in a playbook or an inventory is evaluated";
+    let message =
+        "an untrusted template or expression: only a text that is written in a playbook or an inventory is evaluated";
     Problem::new(place, message).help("write the expression itself here, without braces")
 }
 

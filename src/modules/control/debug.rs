@@ -55,7 +55,8 @@ impl Module for Debug {
 fn shown(call: &Call<'_>, var: &Value, written: &Node) -> Result<Map<String, Value>, Problem> {
     let place = &written.place;
     let (Some(expression), Some(template)) = (var.as_str(), written.as_str()) else {
-        let message = "`var` is not a string and conversion is not allowed: write the expression without braces, or use `msg`";
+        let message =
+            "`var` is not a string and conversion is not allowed: write the expression without braces, or use `msg`";
         return Err(Problem::new(place, message));
     };
     if written.tag.is_some() || (is_template(template) && !Evaluator::of(call).is_written(expression, template)) {

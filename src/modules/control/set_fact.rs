@@ -30,7 +30,7 @@ impl Module for SetFact {
             if call.args.is_empty() {
                 return Err(Failure::new(Fault::Failed, "set_fact: no variable was given").unjudged());
             }
-            check_names("set_fact", &call.args)?;
+            check_names("set_fact", call.args.keys())?;
             let mut result = Map::new();
             result.insert("ansible_facts".to_owned(), Value::Object(call.args));
             Ok(Outcome { result, ..Outcome::default() })
@@ -38,9 +38,10 @@ impl Module for SetFact {
     }
 }
 
-/// Fails unless all keys are valid variable names.
-pub(super) fn check_names(module: &str, variables: &Map<String, Value>) -> Result<(), Failure> {
-    let Some(name) = variables.keys().find(|name| !is_name(name) || RESERVED.contains(&name.as_str())) else {
+/// Fails unless all names are valid variable names. `module` is the module or keyword that has them.
+#[doc(hidden)]
+pub fn check_names<'n>(module: &str, names: impl IntoIterator<Item = &'n String>) -> Result<(), Failure> {
+    let Some(name) = names.into_iter().find(|name| !is_name(name) || RESERVED.contains(&name.as_str())) else {
         return Ok(());
     };
     let what = format!("{module}: `{name}` is not a variable name (letters, digits and `_`, no digit first)");

@@ -33,7 +33,7 @@ impl Module for SetStats {
                 let failure = Failure::new(Fault::Failed, "set_stats: `data` must be a mapping");
                 return Err(failure.registered_as("The 'data' option needs to be a dictionary/hash"));
             };
-            check_names("set_stats", &data)?;
+            check_names("set_stats", data.keys())?;
             // As in Ansible, any other word means no.
             let is_on = |name: &str| call.args.get(name).and_then(boolean).unwrap_or(false);
             let stats = json!({"aggregate": is_on("aggregate"), "data": data, "per_host": is_on("per_host")});

@@ -2,24 +2,27 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::engine::play::outcome::TaskResult;
 use crate::engine::run::halt::halts;
 use crate::engine::run::scope::HostScope;
-use crate::events::{Fault, Kind, Status};
-use crate::modules::{self, Failure, Outcome};
+use crate::events::{Diff, Fault, Kind, Status};
+use crate::inventory::Problem;
+use crate::modules::arguments::boolean;
+use crate::modules::{self, Failure};
 use crate::playbook::Expression;
 use crate::transport::LateOutput;
 
 use super::PreparedTask;
 use super::background::Pace;
+use super::register::Item;
 
 impl PreparedTask<'_> {
     /// Returns the result of a skipped task if its condition does not hold, and `None` if it does.
     pub(crate) fn skipped(&self, scope: &HostScope<'_>) -> Result<Option<TaskResult>, Failure> {
         let conditions: Vec<Expression> = self.chain.iter().flat_map(|d| d.when.iter().cloned()).collect();
-        let verdict = self.engine.run.templates.judge(&conditions, scope);
+        let verdict = self.evaluator(scope).judge(&conditions);
         let verdict = verdict.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))?;
         for (index, kind) in &verdict.loose {
             if let Some(condition) = conditions.get(*index) {
@@ -33,15 +36,32 @@ impl PreparedTask<'_> {
     }
 
     /// Runs one item, or the whole task if it has no loop.
-    pub(crate) async fn one(&self, scope: &HostScope<'_>) -> TaskResult {
-        match self.skipped(scope) {
-            Ok(None) => {}
-            Ok(Some(skipped)) => return skipped,
-            Err(failure) => return TaskResult::from_answer(Err(failure)),
-        }
-        let retries = self.can_succeed().and_then(|()| self.retries(scope));
-        let mut end = match retries {
-            Ok((retries, delay)) => self.until_it_holds(scope, retries, delay).await,
+    pub(crate) async fn one(&self, scope: &HostScope<'_>, item: Option<Item<'_>>) -> TaskResult {
+        let mut end = match self.skipped(scope) {
+            Ok(None) => match self.plain(scope) {
+                Ok(None) => self.perform(scope, item).await,
+                Ok(Some(plain)) => {
+                    let plain = self.as_plain(&plain);
+                    let mut end = Box::pin(plain.perform(scope, item)).await;
+                    self.jobs.lock().append(&mut plain.jobs.lock());
+                    // Output knows only the module that the task names.
+                    let shows = [modules::debug::ROW.name, modules::assert::ROW.name].contains(&plain.row.name);
+                    end.is_verbose = end.is_verbose.or((shows && self.task.computed.module.is_some()).then_some(true));
+                    end
+                }
+                Err(failure) => TaskResult::from_answer(Err(failure)),
+            },
+            Ok(Some(skipped)) => skipped,
+            Err(failure) => TaskResult::from_answer(Err(failure)),
+        };
+        self.hide(scope, &mut end);
+        end
+    }
+
+    /// Runs an item whose conditions hold.
+    async fn perform(&self, scope: &HostScope<'_>, item: Option<Item<'_>>) -> TaskResult {
+        let mut end = match self.can_succeed(scope).and_then(|()| self.retries(scope)) {
+            Ok((retries, delay)) => self.until_it_holds(scope, item, retries, delay).await,
             Err(failure) => TaskResult::from_answer(Err(failure)),
         };
         match self.notifies(scope) {
@@ -52,25 +72,40 @@ impl PreparedTask<'_> {
         end
     }
 
-    async fn until_it_holds(&self, scope: &HostScope<'_>, retries: u32, delay: Duration) -> TaskResult {
+    async fn until_it_holds(
+        &self,
+        scope: &HostScope<'_>,
+        item: Option<Item<'_>>,
+        retries: u32,
+        delay: Duration,
+    ) -> TaskResult {
         let mut attempt = 1;
         loop {
             let mut end = self.attempt(scope).await;
-            if retries == 0 || end.status == Status::Unreachable || end.fault.is_some_and(halts) {
+            if end.is_unjudged || end.status == Status::Unreachable || end.fault.is_some_and(halts) {
                 return end;
             }
-            end.result.insert("attempts".to_owned(), Value::from(attempt));
-            match self.is_done(scope, &end) {
+            end.result.extend((retries > 0).then(|| ("attempts".to_owned(), Value::from(attempt))));
+            if end.status != Status::Skipped {
+                self.judge(scope, item, &mut end);
+            }
+            match if retries == 0 { Ok(true) } else { self.is_done(scope, item, &end) } {
                 Ok(true) => return end,
                 Ok(false) => {}
                 // A task that could not even start lacks the values that `until` asks for. Its own reason says more.
                 Err(_) if end.failed() => return end,
-                Err(failure) => return TaskResult::from_answer(Err(failure)),
+                Err(problem) => {
+                    return TaskResult { hidden: end.hidden, ..TaskResult::failure(Fault::Failed, problem.to_string()) };
+                }
             }
             if attempt > retries {
                 // Ansible reports the number of retries here, although the task ran once more.
                 end.result.insert("attempts".to_owned(), Value::from(retries));
-                return failed(end, Fault::Failed);
+                // As in Ansible, `failed_when` has the last word.
+                if self.task.failed_when.is_none() || self.row.must_succeed {
+                    end.fail(Fault::Failed);
+                }
+                return end;
             }
             let host = scope.host.to_owned();
             let task = self.name.clone();
@@ -80,14 +115,17 @@ impl PreparedTask<'_> {
             }
             tokio::select! {
                 () = tokio::time::sleep(delay) => {}
-                () = self.engine.interrupt.stopping() => return failed(end, Fault::Stopped),
+                () = self.engine.interrupt.stopping() => {
+                    end.fail(Fault::Stopped);
+                    return end;
+                }
             }
             attempt += 1;
         }
     }
 
     /// Whether `until` holds or, without `until`, whether the task succeeded.
-    fn is_done(&self, scope: &HostScope<'_>, end: &TaskResult) -> Result<bool, Failure> {
+    fn is_done(&self, scope: &HostScope<'_>, item: Option<Item<'_>>, end: &TaskResult) -> Result<bool, Problem> {
         // A check run leaves out what would change hosts, so there is nothing to wait for.
         if end.status == Status::Skipped {
             return Ok(true);
@@ -95,129 +133,144 @@ impl PreparedTask<'_> {
         if self.task.until.is_empty() {
             return Ok(!end.failed());
         }
-        self.holds(&self.task.until, &self.with_result(scope, end))
+        self.holds(&self.task.until, &self.with_result(scope, end, item))
     }
 
-    pub(crate) fn holds(&self, conditions: &[Expression], scope: &HostScope<'_>) -> Result<bool, Failure> {
-        let holds = self.engine.run.templates.holds(conditions, scope);
-        holds.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))
+    pub(crate) fn holds(&self, conditions: &[Expression], scope: &HostScope<'_>) -> Result<bool, Problem> {
+        self.evaluator(scope).judge(conditions).map(|verdict| verdict.holds())
     }
 
-    /// Returns the variables plus the result under its registered name, for `until`, `changed_when` and `failed_when`.
-    pub(super) fn with_result<'s>(&self, scope: &HostScope<'s>, end: &TaskResult) -> HostScope<'s> {
-        let mut scope = scope.clone();
-        if let Some(name) = &self.task.register {
-            scope.local.insert(name.clone(), Value::Object(end.result.clone()));
-        }
-        scope
-    }
-
-    /// Calls the module once, and applies the task's `changed_when` and `failed_when` to the result.
+    /// Calls the module once, and takes in what it has found.
     async fn attempt(&self, scope: &HostScope<'_>) -> TaskResult {
         let late = LateOutput::default();
-        let (answer, delegated_to) = match self.pace(scope).await {
+        let pace = self.pace(scope).await;
+        let (answer, delegated_to) = match &pace {
             Ok(Pace::Waits) => self.call(scope, None).await,
-            Ok(Pace::Within) => {
-                let (answer, delegated_to) = self.call(scope, Some(&late)).await;
-                (answer.map(finished), delegated_to)
-            }
-            Ok(Pace::Background) => (Ok(self.put_off(scope)), None),
-            Err(failure) => (Err(failure), None),
+            Ok(Pace::Within) => self.call(scope, Some(&late)).await,
+            Ok(Pace::Background) => (self.put_off(scope), None),
+            Err(failure) => (Err(failure.clone()), None),
         };
         let mut end = TaskResult::from_answer(answer);
         end.delegated_to = delegated_to;
-        self.as_job(scope, &mut end, late);
+        if matches!(pace, Ok(Pace::Within)) {
+            self.as_job(scope, &mut end, late);
+        }
+        if !end.diff.is_empty() {
+            self.keep_diff(scope, &mut end);
+        }
         end = self.including(scope, end);
         let delegates = end.delegated_to.is_some()
             && self.flag(scope, "delegate_facts", |d| d.delegate_facts.as_ref()).unwrap_or(false);
         let owner = end.delegated_to.clone().filter(|_| delegates);
-        self.learn(owner.as_deref().unwrap_or(scope.host), &end);
-        if self.row.name == modules::setup::GATHER.name && self.task.register.is_none() {
+        self.learn(scope, owner.as_deref().unwrap_or(scope.host), &end);
+        if self.row.name == modules::setup::GATHER.name && self.task.registered().next().is_none() {
             // All facts of all hosts, once for each play, would make up most of a journal.
             end.result.shift_remove("ansible_facts");
-        }
-        if matches!(end.status, Status::Ok | Status::Failed) && !end.fault.is_some_and(halts) {
-            end = self.judged(scope, end);
         }
         end
     }
 
+    /// Adds the differences to the result if the task wants them, and drops them otherwise.
+    fn keep_diff(&self, scope: &HostScope<'_>, end: &mut TaskResult) {
+        if !self.wants_diff(scope) {
+            end.diff.clear();
+        } else if !end.result.contains_key("diff") {
+            let mut all: Vec<Value> = end.diff.iter().map(as_registered).collect();
+            let is_list = all.len() > 1 || ["blockinfile", "copy", "lineinfile", "template"].contains(&self.row.name);
+            end.add_unshown("diff", if is_list { Value::Array(all) } else { all.pop().unwrap_or_default() });
+        }
+    }
+
     /// Applies `changed_when`, then `failed_when`, each to the result so far.
-    fn judged(&self, scope: &HostScope<'_>, mut end: TaskResult) -> TaskResult {
+    fn judge(&self, scope: &HostScope<'_>, item: Option<Item<'_>>, end: &mut TaskResult) {
         if let Some(conditions) = &self.task.changed_when {
-            match self.holds(conditions, &self.with_result(scope, &end)) {
+            match self.holds(conditions, &self.with_result(scope, end, item)) {
                 Ok(changed) => {
                     end.result.insert("changed".to_owned(), Value::from(changed));
                     end.result.insert("changed_when_result".to_owned(), Value::from(changed));
                 }
-                Err(failure) => return wrong(end, failure),
+                Err(problem) => return fail_for(end, "changed_when", &problem),
             }
         }
-        let Some(conditions) = &self.task.failed_when else { return end };
-        match self.holds(conditions, &self.with_result(scope, &end)) {
-            Ok(is_failed) => {
-                end.result.insert("failed_when_result".to_owned(), Value::from(is_failed));
-                if is_failed {
-                    let fault = end.fault.unwrap_or(Fault::Failed);
-                    return failed(end, fault);
-                }
-                end.result.insert("failed".to_owned(), Value::from(false));
-                end.status = Status::Ok;
-                end.fault = None;
-                end
-            }
-            Err(failure) => wrong(end, failure),
+        let Some(conditions) = &self.task.failed_when else { return };
+        let is_failed = match self.holds(conditions, &self.with_result(scope, end, item)) {
+            Ok(is_failed) => is_failed,
+            Err(problem) => return fail_for(end, "failed_when", &problem),
+        };
+        end.suppress_failure("failed_when");
+        end.result.insert("failed_when_result".to_owned(), Value::from(is_failed));
+        if !is_failed {
+            end.result.insert("failed".to_owned(), Value::from(false));
+            end.status = Status::Ok;
+            end.fault = None;
+            return;
         }
+        if !end.result.contains_key("msg") {
+            end.add_unshown(
+                "msg",
+                "Task failed: Action failed: A 'failed_when' expression evaluated to 'True'.".into(),
+            );
+        }
+        end.fail(end.fault.unwrap_or(Fault::Failed));
     }
 
-    /// Stores the facts that a module found as facts of the host.
-    fn learn(&self, host: &str, end: &TaskResult) {
-        let Some(Value::Object(facts)) = end.result.get("ansible_facts") else { return };
-        let sets = self.row.name == "set_fact";
-        let keeps = sets
-            && self
-                .written
-                .get("cacheable")
-                .is_some_and(|node| crate::modules::arguments::boolean(&node.to_json()).unwrap_or(false));
+    /// Stores the facts that a module found as facts of `host`.
+    fn learn(&self, scope: &HostScope<'_>, host: &str, end: &TaskResult) {
+        // `debug` returns a variable under its name.
+        let facts = end.result.get("ansible_facts").filter(|_| self.row.name != modules::debug::ROW.name);
+        let Some(Value::Object(facts)) = facts else { return };
+        let sets = self.row.name == modules::set_fact::ROW.name;
+        let cacheable = self.written.get("cacheable").filter(|_| sets).and_then(|node| scope.render(node).ok());
+        let keeps = !sets || cacheable.as_ref().and_then(boolean).unwrap_or(false);
         self.share(host, |host| {
-            if sets {
-                facts.iter().for_each(|(name, value)| self.engine.store.set(host, name, value.clone()));
+            for (name, value) in facts.iter().filter(|_| sets) {
+                self.engine.store.set(host, name, value.clone());
+                self.note_origin(host, name, self.written.get(name));
             }
-            if keeps || !sets {
+            if keeps {
                 self.engine.store.learn(host, facts);
             }
         });
     }
 
-    /// Returns the rendered names of the handlers that the task and its blocks notify.
+    /// Returns the rendered names of the handlers that the task notifies. Its own `notify` takes the place of that of its block.
     pub(crate) fn notifies(&self, scope: &HostScope<'_>) -> Result<Vec<String>, Failure> {
-        let mut names = Vec::new();
-        for node in self.chain.iter().flat_map(|directives| &directives.notify) {
-            match scope.render(node)? {
-                Value::String(name) => names.push(name),
-                Value::Array(list) => names.extend(list.iter().filter_map(|v| v.as_str().map(ToOwned::to_owned))),
-                other => return Err(Failure::new(Fault::Failed, format!("`notify` must name a handler, not {other}"))),
+        for directives in self.chain.iter().rev() {
+            let values = directives.notify.iter().filter_map(|node| scope.unless_omitted(node).transpose());
+            let values: Vec<Value> = values.collect::<Result<_, _>>()?;
+            if !values.is_empty() {
+                return handlers_in(values);
             }
         }
-        Ok(names)
+        Ok(Vec::new())
     }
 }
 
-/// Adds what Ansible adds to the result of a task with `async`.
-fn finished(mut outcome: Outcome) -> Outcome {
-    outcome.result.extend([("finished".to_owned(), Value::from(true)), ("started".to_owned(), Value::from(true))]);
-    outcome
+fn handlers_in(values: Vec<Value>) -> Result<Vec<String>, Failure> {
+    let mut names = Vec::new();
+    for value in values {
+        match value {
+            Value::Null => {}
+            Value::String(name) => names.extend(Some(name).filter(|name| !name.is_empty())),
+            Value::Array(list) => names.extend(handlers_in(list)?),
+            other => return Err(Failure::new(Fault::Failed, format!("`notify` must name a handler, not {other}"))),
+        }
+    }
+    Ok(names)
 }
 
-fn failed(mut end: TaskResult, fault: Fault) -> TaskResult {
-    end.result.insert("failed".to_owned(), Value::from(true));
-    end.status = Status::Failed;
-    end.fault = Some(fault);
-    end
+fn as_registered(diff: &Diff) -> Value {
+    json!({"before_header": diff.path, "after_header": diff.path, "before": diff.before, "after": diff.after})
 }
 
 /// Marks a task as failed because a condition on its result could not be evaluated.
-fn wrong(mut end: TaskResult, failure: Failure) -> TaskResult {
-    end.result.insert("msg".to_owned(), Value::from(failure.msg));
-    failed(end, failure.fault)
+fn fail_for(end: &mut TaskResult, keyword: &str, problem: &Problem) {
+    let first = if end.failed() { "Module" } else { "Action" };
+    let why = format!("Error rendering expression: {}", problem.message);
+    let msg = format!("Task failed: {first} failed: A '{keyword}' expression failed: {why}");
+    end.suppress_failure(keyword);
+    end.add_unshown(&format!("{keyword}_result"), Value::from(why));
+    end.result.insert("msg".to_owned(), Value::from(msg));
+    end.show_as(problem.to_string());
+    end.fail(Fault::Failed);
 }

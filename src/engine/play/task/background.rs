@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::engine::play::outcome::TaskResult;
 use crate::engine::run::scope::HostScope;
-use crate::events::Fault;
+use crate::events::{Fault, Status};
 use crate::inventory::Node;
 use crate::modules::async_status::Jobs;
 use crate::modules::{Failure, Outcome};
@@ -21,8 +21,13 @@ use super::{Job, PreparedTask};
 /// The key of a result that says by which ID `async_status` finds the task.
 const ID: &str = "ansible_job_id";
 
+/// The modules that Ansible does not run with `async`, of those that work on hosts.
+const NOT_ASYNC: [&str; 7] = ["assemble", "copy", "fetch", "raw", "script", "template", "unarchive"];
+
+/// Returns a new ID, in the form that Ansible's have.
 fn new_id() -> String {
-    format!("j{}", ulid::Ulid::generate())
+    let id = ulid::Ulid::generate();
+    format!("j{}.{}", id.random(), id.timestamp_ms())
 }
 
 /// How long the playbook waits for a task.
@@ -49,17 +54,22 @@ impl PreparedTask<'_> {
         name: &str,
         node: Option<&Node>,
     ) -> Result<Option<Duration>, Failure> {
-        let Some(node) = node else { return Ok(None) };
-        let value = scope.render(node)?;
-        let seconds = Self::seconds(&value)
-            .ok_or_else(|| Failure::new(Fault::Failed, format!("`{name}` must be a number of seconds, not {value}")))?;
-        Ok(Some(seconds))
+        let Some(value) = Self::own_keyword(scope, node)? else { return Ok(None) };
+        let wrong =
+            || Failure::new(Fault::Failed, format!("`{name}` must be a number of seconds, not {value}")).unjudged();
+        Self::seconds(&value).map(Some).ok_or_else(wrong)
     }
 
     /// Returns how long the playbook waits for the task on this host.
     pub(super) async fn pace(&self, scope: &HostScope<'_>) -> Result<Pace, Failure> {
         if self.async_limit(scope)?.is_none() {
             return Ok(Pace::Waits);
+        }
+        if NOT_ASYNC.contains(&self.row.name) {
+            let name = self.row.name;
+            let failure =
+                Failure::new(Fault::Failed, format!("`{name}` can't run with `async`: use `timeout`, or `shell`"));
+            return Err(failure.registered_as(format!("This action ({name}) does not support async.")).unjudged());
         }
         let waits = self.in_seconds(scope, "poll", self.task.poll.as_ref())?.is_none_or(|poll| !poll.is_zero());
         if waits {
@@ -79,14 +89,15 @@ impl PreparedTask<'_> {
     }
 
     /// Returns the result of a task that was put into the background.
-    pub(super) fn put_off(&self, scope: &HostScope<'_>) -> Outcome {
+    pub(super) fn put_off(&self, scope: &HostScope<'_>) -> Result<Outcome, Failure> {
+        self.arguments(scope)?;
         let id = new_id();
         self.engine.kept.of::<Jobs>().begin(&id);
         let job = Job { id: id.clone(), host: scope.host.to_owned(), local: scope.local.clone() };
         self.jobs.lock().push(job);
         let result = [(ID, json!(id)), ("started", json!(true)), ("finished", json!(false))];
         let result = result.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
-        Outcome { changed: true, result, ..Outcome::default() }
+        Ok(Outcome { changed: true, result, ..Outcome::default() })
     }
 
     /// Whether the task has `poll: 0`.
@@ -95,15 +106,17 @@ impl PreparedTask<'_> {
         self.task.r#async.is_some() && matches!(poll, Ok(Some(Duration::ZERO)))
     }
 
-    /// Keeps the result of a task with `async` for which the playbook has waited, so that `async_status` finds it: with `poll: 0`, or if a child
+    /// Completes the result of a task with `async` for which the playbook has waited. It is kept for `async_status` with `poll: 0`, or if a child
     /// of its command may print more.
     pub(super) fn as_job(&self, scope: &HostScope<'_>, end: &mut TaskResult, late: LateOutput) {
-        let is_wanted = late.has_child() || (self.is_detached(scope) && !end.result.contains_key(ID));
-        if !is_wanted || end.failed() {
+        if end.is_unjudged || end.result.contains_key("timedout") || end.status == Status::Unreachable {
             return;
         }
         let id = new_id();
-        self.engine.kept.of::<Jobs>().end(&id, end.result.clone(), late);
+        end.result.extend([("finished".to_owned(), Value::from(true)), ("started".to_owned(), Value::from(true))]);
+        if late.has_child() || self.is_detached(scope) {
+            self.engine.kept.of::<Jobs>().end(&id, end.result.clone(), late);
+        }
         end.result.insert(ID.to_owned(), Value::from(id));
     }
 
@@ -116,7 +129,11 @@ impl PreparedTask<'_> {
     async fn perform_job(&self, job: &Job) {
         let scope = self.scope(&job.host, job.local.clone());
         let late = LateOutput::default();
-        let (answer, _) = self.call(&scope, Some(&late)).await;
+        let answer = match self.plain(&scope) {
+            Ok(None) => self.call(&scope, Some(&late)).await.0,
+            Ok(Some(plain)) => Box::pin(self.as_plain(&plain).call(&scope, Some(&late))).await.0,
+            Err(failure) => Err(failure),
+        };
         self.engine.kept.of::<Jobs>().end(&job.id, TaskResult::from_answer(answer).result, late);
     }
 }

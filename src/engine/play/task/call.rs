@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
-use crate::engine::check::{role_files, turns};
+use crate::engine::check::turns;
 use crate::engine::cluster::{gates, locking};
 use crate::engine::live::connections::NoSession;
 use crate::engine::live::escalation;
@@ -14,10 +14,8 @@ use crate::engine::run::interrupt::StopRequest;
 use crate::engine::run::reach::{Resolved, resolve};
 use crate::engine::run::scope::HostScope;
 use crate::events::Fault;
-use crate::modules::arguments::complete;
 use crate::modules::row::{CheckMode, NeedsTurn, Retry, RunsOn};
 use crate::modules::{Call, Failure, Outcome, host_paths};
-use crate::playbook::template::text_of;
 use crate::remote::{Change, Probe, RemoteHost, RemotePath};
 use crate::transport::{LateOutput, Session};
 
@@ -141,7 +139,7 @@ impl PreparedTask<'_> {
             run: self.engine.run_id(),
             attempt: attempts.number,
             resumes: options.resumes.as_deref(),
-            diff: options.diff,
+            diff: self.wants_diff(scope),
             verbosity: options.verbosity,
             written: &self.written,
             stopping: &|| self.engine.interrupt.request() != StopRequest::None,
@@ -250,7 +248,8 @@ impl PreparedTask<'_> {
         let timeout = self.keyword(scope, |d| d.timeout.as_ref())?.as_ref().and_then(Self::seconds);
         let limits = timeout.filter(|limit| !limit.is_zero()).into_iter().chain(self.async_limit(scope)?);
         let limit = Limit { time: limits.min(), is_detached: self.is_detached(scope) };
-        let answer = fleet.perform(work, limit, |limit| self.out_of_time(scope.host, limit)).await;
+        let answer =
+            fleet.perform(work, limit, |limit| self.out_of_time(scope.host, limit, timeout != Some(limit))).await;
         self.engine.progress(|progress| {
             progress.at_work.remove(scope.host);
             if answer.as_ref().is_err_and(|failure| failure.fault == Fault::OutcomeUnknown) {
@@ -291,7 +290,7 @@ impl PreparedTask<'_> {
             None | Some(Value::Null) => Ok(None),
             Some(Value::String(host)) => Ok(Some(host).filter(|host| !host.is_empty())),
             Some(other) => {
-                Err(Failure::new(Fault::Failed, format!("`delegate_to` must be a host's name, not {other}")))
+                Err(Failure::new(Fault::Failed, format!("`delegate_to` must be a host's name, not {other}")).unjudged())
             }
         }
     }
@@ -308,23 +307,17 @@ impl PreparedTask<'_> {
         }
     }
 
-    /// Returns the rendered arguments, completed with defaults.
-    fn arguments(&self, scope: &HostScope<'_>) -> Result<Map<String, Value>, Failure> {
-        let mut args = match scope.render(&self.written)? {
-            Value::Object(args) => complete(self.row, args)?,
-            _ => complete(self.row, Map::new())?,
-        };
-        role_files::in_arguments(self.row, self.own_role().map(AsRef::as_ref), &mut args);
-        Ok(args)
-    }
-
     /// Returns the failure of a task that exceeded its timeout. An act that it started continues on the host, and its outcome is unknown.
-    fn out_of_time(&self, host: &str, limit: Duration) -> Failure {
+    fn out_of_time(&self, host: &str, limit: Duration, is_async: bool) -> Failure {
         let mut result = Map::new();
-        result.insert("timedout".to_owned(), Value::from(true));
+        let period = if limit.subsec_nanos() == 0 { json!(limit.as_secs()) } else { json!(limit.as_secs_f64()) };
+        result.insert("timedout".to_owned(), json!({"period": period}));
         let msg = format!("the task exceeded its timeout of {} s", limit.as_secs_f64());
         let failure = match self.engine.progress(|progress| progress.at_work.get(host).cloned()) {
-            None => Failure::new(Fault::Failed, msg),
+            None if is_async => Failure::new(Fault::Failed, msg)
+                .registered_as(format!("async task did not complete within the requested time - {period}s")),
+            None => Failure::new(Fault::Failed, msg)
+                .registered_as(format!("Task failed: Timed out after {period} second(s).")),
             Some(act) => {
                 let msg = format!(
                     "{msg}: on {host} it had started to {act}; that still runs there, and its outcome is unknown\n\
@@ -334,7 +327,8 @@ impl PreparedTask<'_> {
                 Failure::new(Fault::OutcomeUnknown, msg)
             }
         };
-        failure.with(result)
+        let failure = failure.with(result);
+        if is_async { failure } else { failure.unjudged() }
     }
 
     /// Connects to a host, with retries.
@@ -348,26 +342,6 @@ impl PreparedTask<'_> {
         }
         let session = connections.session_unless_silent(target, login).await;
         session.map_err(|error| Failure { lost: false, ..Failure::from(&error) })
-    }
-
-    /// Returns the merged `environment:` of play, blocks and task; inner values take precedence.
-    fn environment(&self, scope: &HostScope<'_>) -> Result<Vec<(String, String)>, Failure> {
-        let mut merged = indexmap::IndexMap::new();
-        for node in self.chain.iter().flat_map(|directives| &directives.environment) {
-            let maps = match scope.render(node)? {
-                Value::Array(maps) => maps,
-                map => vec![map],
-            };
-            for map in maps {
-                let Value::Object(map) = map else {
-                    return Err(Failure::new(Fault::Failed, "`environment` must be a mapping or a list of mappings"));
-                };
-                for (name, value) in map {
-                    merged.insert(name, text_of(&value));
-                }
-            }
-        }
-        Ok(merged.into_iter().collect())
     }
 }
 

@@ -6,74 +6,136 @@ use crate::engine::play::outcome::TaskResult;
 use crate::engine::run::halt::{Halt, halts};
 use crate::engine::run::scope::HostScope;
 use crate::events::{Fault, Kind, Status};
-use crate::inventory::Node;
+use crate::inventory::{Node, NodeValue};
 use crate::modules::Failure;
+use crate::modules::set_fact::check_names;
+use crate::playbook::LoopControl;
+use crate::playbook::template::text_of;
 
-use super::PreparedTask;
+use super::register::Item;
+use super::{PreparedTask, yes_or_no};
+
+/// The variable that `extended: true` adds.
+const EXTENDED: &str = "ansible_loop";
 
 impl PreparedTask<'_> {
     /// Runs the task for each item.
-    pub(super) async fn each(&self, scope: &HostScope<'_>, items: &Node, secret: bool) -> Result<TaskResult, Halt> {
-        let items = match self.items(scope, items) {
-            Ok(items) => items,
-            Err(end) => return Ok(*end),
+    pub(super) async fn each(&self, scope: &HostScope<'_>, items: &Node) -> Result<TaskResult, Halt> {
+        let mut end = match self.items(scope, items) {
+            Ok(items) if items.is_empty() => TaskResult::no_items(),
+            Ok(items) => match self.control(scope) {
+                Ok(control) => return self.each_of(scope, &items, &control).await,
+                Err(failure) => TaskResult::from_answer(Err(failure)),
+            },
+            Err(end) => *end,
         };
-        if items.is_empty() {
-            return Ok(TaskResult::no_items());
-        }
-        let control = &self.task.loop_control;
+        self.hide(scope, &mut end);
+        Ok(end)
+    }
+
+    async fn each_of(&self, scope: &HostScope<'_>, items: &[Value], control: &LoopControl) -> Result<TaskResult, Halt> {
         let name = control.loop_var.as_deref().unwrap_or("item");
-        let mut ends = Vec::with_capacity(items.len());
-        for (index, item) in items.iter().enumerate() {
+        self.note_origin(scope.host, name, None);
+        let mut ends: Vec<TaskResult> = Vec::with_capacity(items.len());
+        for (index, value) in items.iter().enumerate() {
             if index > 0 {
                 self.pause(scope).await;
                 if let Err(halt) = self.engine.goes_on_with(scope.host) {
                     return Ok(TaskResult::of_items(ends).cut_short(halt.fault, &halt.reason(), index, items.len()));
                 }
             }
-            let mut scope = scope.clone();
-            scope.local.insert(name.to_owned(), item.clone());
-            if let Some(index_var) = &control.index_var {
-                scope.local.insert(index_var.clone(), Value::from(index));
+            let variables = variables(control, items, index);
+            let item = Item { variables: &variables, earlier: &ends };
+            let scope = self.scope_of(scope, item);
+            let mut end = self.one(&scope, Some(item)).await;
+            end.ignoring = (end.status != Status::Skipped).then(|| self.ignoring(&scope));
+            let is_last = self.breaks(&scope, item, &mut end) || self.ends_loop(&end);
+            let label = self.label(&scope, item, &mut end).unwrap_or_else(|| value.clone());
+            for (key, value) in variables {
+                if key == EXTENDED { end.add_unshown(&key, value) } else { drop(end.result.insert(key, value)) }
             }
-            if control.extended {
-                let all = control.extended_allitems.unwrap_or(true);
-                scope.local.insert("ansible_loop".to_owned(), extended(&items, index, all));
-            }
-            let mut end = self.one(&scope).await;
-            end.result.insert("ansible_loop_var".to_owned(), Value::from(name));
-            end.result.insert(name.to_owned(), item.clone());
-            if let Some(index_var) = &control.index_var {
-                end.result.insert("ansible_index_var".to_owned(), Value::from(index_var.as_str()));
-                end.result.insert(index_var.clone(), Value::from(index));
-            }
-            end.hidden = secret;
-            let last = self.report_item(&scope, &end, item)?;
-            let status = end.status;
-            let enough = match self.is_enough(&scope, &end) {
-                Ok(enough) => enough,
-                Err(failure) => {
-                    ends.push(TaskResult::from_answer(Err(failure)));
-                    break;
-                }
-            };
+            self.report_item(&scope, &end, label)?;
             ends.push(end);
-            if last || enough || status == Status::Unreachable {
+            if is_last {
                 break;
             }
         }
         Ok(TaskResult::of_items(ends))
     }
 
-    /// Whether `break_when` ends the loop after this item.
-    fn is_enough(&self, scope: &HostScope<'_>, end: &TaskResult) -> Result<bool, Failure> {
+    /// Returns `loop_control` with the templates in its names and switches rendered.
+    fn control(&self, scope: &HostScope<'_>) -> Result<LoopControl, Failure> {
+        let mut control = self.task.loop_control.clone();
+        for entry in std::mem::take(&mut control.templates) {
+            let Some(value) = Self::own_keyword(scope, Some(&entry.value))? else { continue };
+            let keyword = entry.key.as_str();
+            match keyword {
+                "loop_var" => control.loop_var = Some(variable_name(keyword, &value)?),
+                "index_var" => control.index_var = Some(variable_name(keyword, &value)?),
+                "extended" => control.extended = yes_or_no(keyword, &value)?,
+                _ => control.extended_allitems = Some(yes_or_no(keyword, &value)?),
+            }
+        }
+        Ok(control)
+    }
+
+    /// Returns the variables that an item sees: its own, and the result of the item before it under the registered name.
+    fn scope_of<'s>(&self, scope: &HostScope<'s>, item: Item<'_>) -> HostScope<'s> {
+        let mut scope = scope.clone();
+        scope.local.extend(item.variables.clone());
+        // An include passes these variables on to its tasks.
+        let Some((last, earlier)) = item.earlier.split_last().filter(|_| self.task.include.is_none()) else {
+            return scope;
+        };
+        let mut scope = self.with_result(&scope, last, Some(Item { variables: &Map::new(), earlier }));
+        scope.local.extend(item.variables.clone());
+        scope
+    }
+
+    /// Applies `break_when`, and returns whether the loop ends after this item. The item fails if that cannot be evaluated.
+    fn breaks(&self, scope: &HostScope<'_>, item: Item<'_>, end: &mut TaskResult) -> bool {
         let conditions = &self.task.loop_control.break_when;
-        Ok(!conditions.is_empty() && self.holds(conditions, &self.with_result(scope, end))?)
+        if conditions.is_empty() || end.fault.is_some_and(halts) {
+            return false;
+        }
+        match self.holds(conditions, &self.with_result(scope, end, Some(item))) {
+            Ok(breaks) => {
+                end.add_unshown("break_when_result", Value::from(breaks));
+                breaks
+            }
+            Err(_) if end.status == Status::Unreachable => true,
+            Err(problem) => {
+                end.suppress_failure("break_when");
+                end.add_unshown("break_when_result", Value::from(problem.message.as_str()));
+                end.show_as(problem.to_string());
+                end.fail(end.fault.unwrap_or(Fault::Failed));
+                true
+            }
+        }
+    }
+
+    /// Whether no further item is started after one that has ended like this. An unreachable delegate says nothing about the next one.
+    fn ends_loop(&self, end: &TaskResult) -> bool {
+        let goes_on = !self.strict && (end.delegated_to.is_some() || end.ignoring.is_some_and(|own| own.unreachable));
+        end.fault.is_some_and(halts) || (end.status == Status::Unreachable && !goes_on)
+    }
+
+    /// Returns the rendered `label`, if there is one. If it cannot be rendered, the result gets a warning.
+    fn label(&self, scope: &HostScope<'_>, item: Item<'_>, end: &mut TaskResult) -> Option<Value> {
+        let node = self.task.loop_control.label.as_ref()?;
+        let label = self.with_result(scope, end, Some(item)).render(node);
+        label.map_err(|failure| end.add_unshown("warnings", json!([failure.msg]))).ok()
     }
 
     /// Returns the items, or the task's result if there are none to be had.
     fn items(&self, scope: &HostScope<'_>, node: &Node) -> Result<Vec<Value>, Box<TaskResult>> {
-        let value = scope.render(node).map_err(|failure| self.without_items(scope, failure.msg))?;
+        let value = match scope.render(node) {
+            Err(_) if self.task.lookup.as_deref() == Some("first_found") => {
+                defined_parts(scope, &self.evaluator(scope).followed(node))
+            }
+            value => value,
+        };
+        let value = value.map_err(|failure| self.without_items(scope, failure.msg))?;
         if let Some(lookup) = &self.task.lookup {
             let terms = if let Value::Array(terms) = value { terms } else { vec![value] };
             // Roles keep the files of these modules in folders of their own.
@@ -116,12 +178,7 @@ impl PreparedTask<'_> {
         }
     }
 
-    /// Reports how an item ended. Returns whether the loop must end with it.
-    fn report_item(&self, scope: &HostScope<'_>, end: &TaskResult, item: &Value) -> Result<bool, Halt> {
-        let label = match &self.task.loop_control.label {
-            Some(node) => scope.render(node).unwrap_or_else(|_| item.clone()),
-            None => item.clone(),
-        };
+    fn report_item(&self, scope: &HostScope<'_>, end: &TaskResult, label: Value) -> Result<(), Halt> {
         let reported = self.engine.emit(Kind::ItemEnded {
             host: scope.host.to_owned(),
             item: if end.hidden { Value::from("(censored)") } else { label },
@@ -129,8 +186,43 @@ impl PreparedTask<'_> {
             changed: end.changed(),
             result: end.shown(),
         });
-        reported.map_err(|halt| end.unwritten(scope.host, halt))?;
-        Ok(end.fault.is_some_and(halts))
+        reported.map_err(|halt| end.unwritten(scope.host, halt))
+    }
+}
+
+/// Returns the variables of the item with this index.
+fn variables(control: &LoopControl, items: &[Value], index: usize) -> Map<String, Value> {
+    let name = control.loop_var.as_deref().unwrap_or("item");
+    let mut variables = Map::new();
+    variables.insert("ansible_loop_var".to_owned(), Value::from(name));
+    variables.insert(name.to_owned(), items.get(index).cloned().unwrap_or_default());
+    if let Some(index_var) = &control.index_var {
+        variables.insert("ansible_index_var".to_owned(), Value::from(index_var.as_str()));
+        variables.insert(index_var.clone(), Value::from(index));
+    }
+    if control.extended {
+        variables.insert(EXTENDED.to_owned(), extended(items, index, control.extended_allitems.unwrap_or(true)));
+    }
+    variables
+}
+
+/// Reads the rendered value of `loop_var` or `index_var`.
+fn variable_name(keyword: &str, value: &Value) -> Result<String, Failure> {
+    let name = text_of(value);
+    check_names(keyword, [&name]).map(|()| name)
+}
+
+/// Renders the terms of `with_first_found`, without the names of files that use an undefined variable.
+fn defined_parts(scope: &HostScope<'_>, node: &Node) -> Result<Value, Failure> {
+    match &node.value {
+        NodeValue::Sequence(items) => {
+            let parts = items.iter().map(|item| defined_parts(scope, item));
+            parts.filter(|part| !part.as_ref().is_err_and(|failure| failure.msg.contains("undefined"))).collect()
+        }
+        NodeValue::Mapping(entries) => {
+            entries.iter().map(|entry| Ok((entry.key.clone(), defined_parts(scope, &entry.value)?))).collect()
+        }
+        _ => scope.render(node),
     }
 }
 

@@ -1,17 +1,21 @@
 //! One task, prepared for the hosts of a batch, and its keywords that must be rendered for each host.
 
+pub(crate) mod arguments;
 pub(crate) mod attempt;
 pub(crate) mod background;
 pub(crate) mod call;
 pub(crate) mod checking;
+pub(crate) mod computed;
 pub(crate) mod including;
 pub(crate) mod loops;
 pub(crate) mod permission;
 pub(crate) mod read_vars;
+pub(crate) mod register;
 pub(crate) mod restarts;
 
+use std::borrow::Cow;
 use std::collections::HashMap;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -27,12 +31,14 @@ use crate::engine::run::scope::{HostScope, PlayScope};
 use crate::events::{Fault, Kind, Status};
 use crate::inventory::{Node, Problem};
 use crate::modules::arguments::{boolean, int, written};
+use crate::modules::conditions::Evaluator;
 use crate::modules::{Failure, Row};
+use crate::playbook::template::text_of;
 use crate::playbook::{Directives, Play, Task};
 
 use super::at_work::HostEnd;
 use super::earlier::Inheritance;
-use super::outcome::TaskResult;
+use super::outcome::{Ignoring, TaskResult};
 
 /// A task, with everything that is the same on all hosts.
 pub(crate) struct PreparedTask<'t> {
@@ -44,6 +50,8 @@ pub(crate) struct PreparedTask<'t> {
     pub(crate) chain: &'t [&'t Directives],
     pub(crate) task: &'t Task,
     pub(crate) row: &'static Row,
+    /// The task with the arguments that it gets by default.
+    with_defaults: Cow<'t, Task>,
     /// The arguments as written, with `key=value` words extracted from free-form text.
     pub(crate) written: Node,
     /// The task's name as displayed.
@@ -59,9 +67,30 @@ pub(crate) struct PreparedTask<'t> {
     pub(crate) fleet: PlayFleet<'t>,
     /// Tasks that the playbook does not wait for.
     jobs: Mutex<Vec<Job>>,
-    /// Why the task can only fail, once its first host has asked.
-    flaw: OnceLock<Option<Problem>>,
+    /// What is the same for all hosts, once the first has asked.
+    shared: OnceLock<Shared>,
 }
+
+/// What the text of a task shows.
+struct Shared {
+    /// Why the task can only fail before its module is called.
+    flaw: Option<Problem>,
+    /// Why a condition on its result can only fail.
+    late_flaw: Option<Problem>,
+    /// Whether its templates use `_task`.
+    uses_own_result: bool,
+    /// Its loop as written.
+    items: Option<Arc<Node>>,
+}
+
+/// The keywords that must be yes or no before a task starts.
+const FLAGS: [(&str, Pick); 5] = [
+    ("become", |d| d.r#become.as_ref()),
+    ("check_mode", |d| d.check_mode.as_ref()),
+    ("diff", |d| d.diff.as_ref()),
+    ("ignore_errors", |d| d.ignore_errors.as_ref()),
+    ("ignore_unreachable", |d| d.ignore_unreachable.as_ref()),
+];
 
 impl<'t> PreparedTask<'t> {
     pub(crate) fn new(
@@ -71,6 +100,7 @@ impl<'t> PreparedTask<'t> {
         row: &'static Row,
     ) -> Self {
         let fleet = hosts.fleet();
+        let with_defaults = defaults::applied(task, row, chain);
         Self {
             engine: hosts.engine,
             play: fleet.play,
@@ -78,7 +108,8 @@ impl<'t> PreparedTask<'t> {
             chain,
             task,
             row,
-            written: written(&defaults::applied(task, row, chain), row),
+            written: written(&with_defaults, row),
+            with_defaults,
             name: String::new(),
             sharers: None,
             handler: None,
@@ -86,7 +117,7 @@ impl<'t> PreparedTask<'t> {
             strict: hosts.play.rolling.is_some(),
             fleet,
             jobs: Mutex::default(),
-            flaw: OnceLock::new(),
+            shared: OnceLock::new(),
         }
     }
 
@@ -113,14 +144,11 @@ impl<'t> PreparedTask<'t> {
             Some(inheritance) => Box::pin(self.run_inherited(host, local, inheritance)).await?,
             None => self.run_with(self.scope(host, local)).await?,
         };
-        let ignored = self.ignores(&scope, &end);
-        if let Some(name) = &self.task.register {
-            self.share(host, |host| self.engine.store.set(host, name, Value::Object(end.result.clone())));
-        }
-        if ignored {
+        self.register(&scope, &mut end);
+        if self.ignores(&scope, &end) {
             end.status = Status::Ignored;
         }
-        let reported = self.report_end(host, &end, &scope);
+        let reported = self.report_end(host, &end);
         // A single command is all there is to do on the host. Thousands of open connections would only cost memory.
         if self.engine.run.options.command == "exec" {
             self.engine.done_with(host).await;
@@ -133,13 +161,16 @@ impl<'t> PreparedTask<'t> {
 
     /// Runs the task with these variables, and returns them with the result.
     async fn run_with(&self, scope: HostScope<'t>) -> Result<(HostScope<'t>, TaskResult), Halt> {
-        // If `no_log` cannot be rendered, the result is hidden: it may be secret.
-        let secret = self.flag(&scope, "no_log", |d| d.no_log.as_ref()).unwrap_or(true);
         let end = match &self.task.r#loop {
-            Some(items) => self.each(&scope, items, secret).await?,
-            None => self.one(&scope).await,
+            Some(items) => self.each(&scope, items).await?,
+            None => self.one(&scope, None).await,
         };
-        Ok((scope, TaskResult { hidden: secret, ..end }))
+        Ok((scope, end))
+    }
+
+    /// Hides a result if `no_log` says so, or cannot be rendered: the result may be secret.
+    fn hide(&self, scope: &HostScope<'_>, end: &mut TaskResult) {
+        end.hidden |= self.flag(scope, "no_log", |d| d.no_log.as_ref()).unwrap_or(true);
     }
 
     /// Runs a handler that an earlier run has notified, with the first view of the variables that lets its conditions hold.
@@ -174,16 +205,32 @@ impl<'t> PreparedTask<'t> {
 
     /// Returns the rendered value of a keyword, from the innermost of task, blocks and play that sets it.
     pub(crate) fn keyword(&self, scope: &HostScope<'_>, pick: Pick) -> Result<Option<Value>, Failure> {
-        scope.keyword(self.chain, pick)
+        scope.keyword(self.chain, pick).map_err(Failure::unjudged)
     }
 
     /// Returns the value of a boolean keyword; `false` if it is not set.
     pub(super) fn flag(&self, scope: &HostScope<'_>, name: &str, pick: Pick) -> Result<bool, Failure> {
         match self.keyword(scope, pick)? {
             None | Some(Value::Null) => Ok(false),
-            Some(value) => boolean(&value)
-                .ok_or_else(|| Failure::new(Fault::Failed, format!("`{name}` must be yes or no, not {value}"))),
+            Some(value) => yes_or_no(name, &value),
         }
+    }
+
+    /// Returns the rendered value of a keyword that only tasks have; `None` if it is not set, null or omitted.
+    fn own_keyword(scope: &HostScope<'_>, node: Option<&Node>) -> Result<Option<Value>, Failure> {
+        let value = node.map(|node| scope.render(node)).transpose().map_err(Failure::unjudged)?;
+        Ok(value.filter(|value| !value.is_null()))
+    }
+
+    /// Returns whether the task shows what it changes.
+    fn wants_diff(&self, scope: &HostScope<'_>) -> bool {
+        let own = self.keyword(scope, |d| d.diff.as_ref()).ok().flatten();
+        own.as_ref().and_then(boolean).unwrap_or(self.engine.run.options.diff)
+    }
+
+    /// Returns what evaluates conditions with these variables.
+    fn evaluator<'s>(&'s self, scope: &'s HostScope<'_>) -> Evaluator<'s> {
+        Evaluator { templates: &self.engine.run.templates, scope, origins: self.engine.kept.of(), host: scope.host }
     }
 
     /// Reads a number of seconds, which may have a fraction.
@@ -195,9 +242,8 @@ impl<'t> PreparedTask<'t> {
     /// Returns the number of retries, and the delay between them.
     pub(crate) fn retries(&self, scope: &HostScope<'_>) -> Result<(u32, Duration), Failure> {
         // Ansible's defaults: 3 retries, 5 s between them (`playbook/task.py`, read 2026-11-24).
-        let retries = match &self.task.retries {
-            Some(node) => {
-                let value = scope.render(node)?;
+        let retries = match Self::own_keyword(scope, self.task.retries.as_ref())? {
+            Some(value) => {
                 let Some(number) = int(&value) else {
                     return Err(Failure::new(Fault::Failed, format!("`retries` must be a whole number, not {value}")));
                 };
@@ -220,24 +266,25 @@ impl<'t> PreparedTask<'t> {
 
     /// Whether a failure is ignored. A member that may be down is never ignored, and neither is an unreachable host in a rolling play.
     fn ignores(&self, scope: &HostScope<'_>, end: &TaskResult) -> bool {
-        if end.fault.is_some_and(halts) {
+        if end.fault.is_some_and(halts) || end.is_binding {
             return false;
         }
+        let ignoring = || end.ignoring.unwrap_or_else(|| self.ignoring(scope));
         match end.status {
-            Status::Failed => self.flag(scope, "ignore_errors", |d| d.ignore_errors.as_ref()).unwrap_or(false),
-            Status::Unreachable if self.strict => false,
-            Status::Unreachable => {
-                self.flag(scope, "ignore_unreachable", |d| d.ignore_unreachable.as_ref()).unwrap_or(false)
-            }
+            Status::Failed => ignoring().errors,
+            Status::Unreachable => !self.strict && ignoring().unreachable,
             _ => false,
         }
     }
 
-    fn report_end(&self, host: &str, end: &TaskResult, scope: &HostScope<'_>) -> Result<(), Halt> {
-        let diff_wanted = match self.keyword(scope, |d| d.diff.as_ref()) {
-            Ok(Some(value)) => boolean(&value).unwrap_or(false),
-            _ => self.engine.run.options.diff,
-        };
+    fn ignoring(&self, scope: &HostScope<'_>) -> Ignoring {
+        Ignoring {
+            errors: self.flag(scope, "ignore_errors", |d| d.ignore_errors.as_ref()).unwrap_or(false),
+            unreachable: self.flag(scope, "ignore_unreachable", |d| d.ignore_unreachable.as_ref()).unwrap_or(false),
+        }
+    }
+
+    fn report_end(&self, host: &str, end: &TaskResult) -> Result<(), Halt> {
         self.engine.progress(|progress| {
             // A task with `run_once` counts as run on every host that shares it.
             self.share(host, |host| {
@@ -253,19 +300,45 @@ impl<'t> PreparedTask<'t> {
             fault: end.fault.filter(|_| end.status != Status::Ok),
             result: end.shown(),
             cause: end.own_cause(host).filter(has_fields).map(Box::new),
-            diff: if end.hidden || !diff_wanted { Vec::new() } else { end.diff.clone() },
+            diff: if end.hidden { Vec::new() } else { end.diff.clone() },
             delegated_to: end.delegated_to.clone(),
             place: self.task.place.to_string(),
         })
     }
 
-    /// Checks the task before it does anything. The answer is the same for all hosts and items.
-    fn can_succeed(&self) -> Result<(), Failure> {
-        match self.flaw.get_or_init(|| tasks::flaw(self.engine.run, self.task, self.chain)) {
-            Some(problem) => Err(Failure::new(Fault::Failed, with_help(problem))),
-            None => Ok(()),
-        }
+    /// Checks the task before it does anything.
+    fn can_succeed(&self, scope: &HostScope<'_>) -> Result<(), Failure> {
+        FLAGS.into_iter().try_for_each(|(name, pick)| self.flag(scope, name, pick).map(drop))?;
+        let Shared { flaw, late_flaw, .. } = self.shared();
+        // A playbook that ignores the failure goes on, and may need what the module does and returns.
+        let late_flaw = late_flaw.as_ref().filter(|_| !self.ignoring(scope).errors);
+        flaw.as_ref().or(late_flaw).map_or(Ok(()), |problem| Err(failure_for(problem)))
     }
+
+    fn shared(&self) -> &Shared {
+        self.shared.get_or_init(|| Shared {
+            flaw: tasks::flaw(self.engine.run, self.task, self.chain),
+            late_flaw: tasks::in_late_conditions(self.engine.run, self.task),
+            uses_own_result: self.mentions_own_result(),
+            items: self.task.r#loop.clone().map(Arc::new),
+        })
+    }
+}
+
+/// Returns the failure of a task that cannot start.
+fn failure_for(problem: &Problem) -> Failure {
+    Failure::new(Fault::Failed, with_help(problem)).unjudged()
+}
+
+/// Reads the rendered value of a boolean keyword.
+fn yes_or_no(keyword: &str, value: &Value) -> Result<bool, Failure> {
+    boolean(value).ok_or_else(|| {
+        let failure = Failure::new(Fault::Failed, format!("`{keyword}` must be yes or no, not {value}")).unjudged();
+        let text = text_of(value);
+        failure.registered_as(format!(
+            "Error processing keyword '{keyword}': The value '{text}' could not be converted to 'bool'."
+        ))
+    })
 }
 
 /// A task that is to run in the background.

@@ -6,9 +6,6 @@ use super::Reader;
 use super::shapes::{is_empty, is_template};
 use crate::playbook::{ActionGroup, Directives};
 
-/// The supported connections; `smart` means `ssh` here.
-const CONNECTIONS: [&str; 3] = ["ssh", "smart", "local"];
-
 impl Reader<'_> {
     /// Reads an entry into the directives; returns `false` if it is not one of them.
     pub(super) fn directive(&mut self, entry: &Entry, into: &mut Directives) -> bool {
@@ -18,6 +15,10 @@ impl Reader<'_> {
             "environment" => into.environment = self.environment(entry),
             "notify" => into.notify = self.names(entry),
             "become_user" => into.become_user = self.text(entry).or_else(|| reset(entry)),
+            "become_method" => into.become_method = self.plugin(entry),
+            "become_exe" => into.become_exe = self.text(entry),
+            "become_flags" => into.become_flags = self.text(entry),
+            "connection" => into.connection = self.plugin(entry),
             "remote_user" => into.remote_user = self.text(entry),
             "delegate_to" => into.delegate_to = self.text(entry).or_else(|| reset(entry)),
             // The readers of plays, blocks and tasks look for modules in them.
@@ -38,8 +39,6 @@ impl Reader<'_> {
         match entry.key.as_str() {
             "when" => into.when = self.expressions(entry),
             "become" => into.r#become = self.switch(entry),
-            "become_method" => into.become_method = self.one_of(entry, &["sudo"]),
-            "connection" => into.connection = self.connection(entry),
             "port" => into.port = self.port(entry),
             "ignore_errors" => into.ignore_errors = self.switch(entry),
             "ignore_unreachable" => into.ignore_unreachable = self.switch(entry),
@@ -66,13 +65,13 @@ impl Reader<'_> {
         self.flag(entry).or_else(|| reset(entry).map(|node| Node { value: NodeValue::Bool(false), ..node }))
     }
 
-    /// Reads the name of a connection, without `ansible.builtin.`.
-    fn connection(&mut self, entry: &Entry) -> Option<Node> {
-        let mut bare = entry.clone();
-        if let NodeValue::String(name, _) = &mut bare.value.value {
+    /// Reads the name of a plugin, without `ansible.builtin.`. The engine knows which ones it has.
+    fn plugin(&mut self, entry: &Entry) -> Option<Node> {
+        let mut node = self.text(entry)?;
+        if let NodeValue::String(name, _) = &mut node.value {
             *name = super::without_collection(name).to_owned();
         }
-        self.one_of(&bare, &CONNECTIONS)
+        Some(node)
     }
 
     /// Reads a block or a task with the `collections` among its entries, in which short names of modules are looked for.

@@ -43,7 +43,7 @@ impl Reader<'_> {
         let has = |name: &str| entries.iter().find(|entry| keyword_name(&entry.key) == name);
         if has("block").is_some() {
             let block = self.with_collections(entries, |reader| reader.block(node, entries));
-return Some(Item::Block(Box::new(block)));
+            return Some(Item::Block(Box::new(block)));
         }
         if let Some(orphan) = has("rescue").or_else(|| has("always")) {
             self.problem(&orphan.key_place, format!("`{}` without a `block`", orphan.key));

@@ -131,7 +131,8 @@ impl Reader<'_> {
 
     /// Returns the modules that a key of `module_defaults` stands for, and reports one that does not exist.
     pub(super) fn modules_called(&mut self, name: &str, place: &Place) -> Vec<String> {
-        let mut modules: Vec<String> = self.known(name).into_iter().chain(self.module(name).map(str::to_owned)).collect();
+        let mut modules: Vec<String> =
+            self.known(name).into_iter().chain(self.module(name).map(str::to_owned)).collect();
         modules.dedup();
         if modules.is_empty() {
             let problem = self.no_module(name, place);
@@ -329,7 +330,8 @@ impl Reader<'_> {
             return;
         }
         for entry in entries.iter().filter(|entry| entry.key.starts_with("_ansible_")) {
-            let message = format!("`{}` can't be an argument: its prefix is reserved for internal use only.", entry.key);
+            let message =
+                format!("`{}` can't be an argument: its prefix is reserved for internal use only.", entry.key);
             self.problem(&entry.key_place, message);
         }
         let Some(at) = entries.iter().position(|entry| entry.key == TEXT) else { return };

@@ -6,8 +6,8 @@ use crate::inventory::{Entry, Node, NodeValue, Place, Problem, ScalarStyle, trut
 use super::Reader;
 use super::inlined::inlined;
 use crate::playbook::Expression;
-use crate::playbook::tree::is_all_template;
 pub(super) use crate::playbook::template::is_template;
+use crate::playbook::tree::is_all_template;
 
 /// Returns whether a name is a valid variable name: a Python identifier in ASCII, as Ansible requires.
 pub(super) fn is_identifier(name: &str) -> bool {
@@ -267,7 +267,10 @@ impl Reader<'_> {
             return None;
         };
         if node.tag.as_deref() == Some("!unsafe") {
-            self.problem(&node.place, format!("`{key}` is marked `!unsafe`: an untrusted template or expression is not evaluated"));
+            self.problem(
+                &node.place,
+                format!("`{key}` is marked `!unsafe`: an untrusted template or expression is not evaluated"),
+            );
             return None;
         }
         let mut text = text.trim().to_owned();

@@ -237,8 +237,8 @@ impl Lines {
     fn went_well(&self, ended: &Ended<'_>) -> String {
         let (tone, word) = if ended.changed { (Tone::Changed, "changed") } else { (Tone::Ok, "ok") };
         let mut text = format!("{word}: [{}]{}", ended.host, item(ended.item));
-        let is_quiet = ended.result.get(VERBOSE_ALWAYS) == Some(&Value::from(false));
-        if self.look.verbosity > 0 || (self.shows_result && !is_quiet) {
+        let is_wanted = ended.result.get(VERBOSE_ALWAYS).and_then(Value::as_bool).unwrap_or(self.shows_result);
+        if self.look.verbosity > 0 || is_wanted {
             let result = value::of_result(&without_item(ended), false);
             if !result.is_empty() {
                 text.push_str(" =>\n");
