@@ -14,7 +14,6 @@ files:
         timeout:
         no_log:
         notify:
-        tags:
       -
       - {command: echo ran, retries: "{{ omit }}", delay: "{{ omit }}", async: "{{ omit }}", delegate_to: "{{ omit }}", notify: "{{ omit }}"}
       - {shell: 'echo "$A-$B"', environment: [{A: "1", B: "{{ omit }}"}, "{{ omit }}"]}

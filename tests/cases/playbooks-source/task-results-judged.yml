@@ -6,7 +6,7 @@ files:
       gather_facts: no
       tasks:
       - {ping: {dta: 1}, failed_when: false, register: unknown, no_log: yes}
-      - {file: {state: hard}, failed_when: false, register: missing}
+      - {file: {state: hard}, failed_when: false, register: missing, no_log: yes}
       - {ping: {data: "{{ nothing }}"}, failed_when: false, retries: 2, delay: 0, ignore_errors: yes}
       - {command: sleep 3, timeout: 1, failed_when: false, ignore_errors: yes, register: slow}
       - {command: "false", register: tried, until: false, retries: 1, delay: 0, failed_when: tried.attempts > 2}
@@ -22,6 +22,7 @@ files:
           - "{{ slow is timedout }} {{ slow.timedout.period }} {{ slow.exception is defined }}"
           - "{{ 'nothing' in wrong.changed_when_result }} {{ wrong.rc }}"
           - "{{ listed.msg }}"
+          - "{{ missing.msg }}"
           - "{{ broken.results | map(attribute='failed') }}"
           - "{{ copied.diff[0].after }}"
           - "{{ colour is defined }}"
