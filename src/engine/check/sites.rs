@@ -232,13 +232,13 @@ impl<'r> Walk<'r> {
 }
 
 /// Whether all of a play is checked strictly: it is a rolling play, or comes with quorate.
-pub(super) fn is_strict_play(play: &Play) -> bool {
+pub(crate) fn is_strict_play(play: &Play) -> bool {
     let file = &play.place.source.name;
     play.rolling.is_some() || Shipped::of(file).is_some_and(|shipped| shipped.path() == *file)
 }
 
 /// Whether a task calls a module that only quorate has.
-fn is_own(task: &Task) -> bool {
+pub(super) fn is_own(task: &Task) -> bool {
     let has_own_name = ["etcd_", "guard_", "quorate_"].iter().any(|start| task.module.starts_with(start));
     modules::find(&task.module).is_some_and(|row| row.works_on_a_quorum_system() || has_own_name)
 }

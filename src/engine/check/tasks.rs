@@ -17,7 +17,7 @@ use crate::playbook::{Directives, Handler, Item, Play, Rolling, Task, Templates,
 
 use super::problems::{Findings, Weight, did_you_mean};
 use super::rule::{CaughtBy, Fault, Moment, Rule};
-use super::sites::{Site, is_strict_play};
+use super::sites::{Site, is_own, is_strict_play};
 use super::trial::Trial;
 use super::walk::{action, starts_at};
 use super::{defaults, doubts, must_succeed, turns};
@@ -109,11 +109,15 @@ fn surely_changes(run: &Run, task: &Task) -> bool {
     ["command", "shell", "raw", "script"].contains(&task.module.as_str()) && !run.options.check && !may_be_done()
 }
 
-/// Finds problems with a task that `by` includes during the run: the same rules hold as for the tasks of the playbook.
-pub(crate) fn included(play: &Play, by: &Task, task: &Task, chain: &[&Directives]) -> Vec<Problem> {
+/// Finds the problems with a task that `by` includes during the run, for which the include fails. Wrong arguments and keywords fail only the task
+/// itself, unless the check `is_strict`.
+pub(crate) fn included(play: &Play, by: &Task, task: &Task, chain: &[&Directives], is_strict: bool) -> Vec<Problem> {
     let mut problems = Vec::new();
     if !doubts::may_be_skipped(task, chain) {
-        problems.extend(with_defaults(task, chain).into_iter().chain(doubts::no_module(task)));
+        if is_strict || is_own(task) {
+            problems.extend(with_defaults(task, chain).into_iter().chain(task.directives.flaws.clone()));
+        }
+        problems.extend(doubts::no_module(task));
     }
     problems.extend(turns::one(play, task, chain, Some(by)));
     problems.extend(must_succeed::one(task, chain));

@@ -145,7 +145,7 @@ impl TaskResult {
                 let mut result = start(false, true);
                 result.extend(failure.result);
                 if result.get("msg").is_none_or(Value::is_string) {
-                    result.insert("msg".to_owned(), Value::from(failure.msg));
+                    result.insert("msg".to_owned(), Value::from(as_registered(&failure.msg)));
                 }
                 let mut end = Self::of(Status::Failed, None, with_lines(result)).without_marks();
                 end.fail(failure.fault);
@@ -355,6 +355,16 @@ impl TaskResult {
     }
 }
 
+/// Returns a message with Ansible's words for what is undefined, which playbooks look for.
+pub(super) fn as_registered(message: &str) -> String {
+    let parts = message.split_once("` is not defined").and_then(|(head, after)| Some((head.rsplit_once('`')?, after)));
+    let Some(((before, name), after)) = parts else { return message.to_owned() };
+    match name.rsplit_once('.') {
+        Some((owner, part)) => format!("{before}'{owner}' has no attribute '{part}'{after}"),
+        None => format!("{before}'{name}' is undefined{after}"),
+    }
+}
+
 fn start(changed: bool, failed: bool) -> Map<String, Value> {
     let mut result = Map::new();
     result.insert("changed".to_owned(), Value::from(changed));
@@ -420,6 +430,13 @@ mod tests {
         assert_eq!(all.result["results"][0][EXCEPTION], NO_TRACEBACK);
         assert_eq!(all.shown()["results"][0], serde_json::json!({"changed": false, "failed": true, "msg": "own"}));
         assert_eq!(all.message(), "own");
+    }
+
+    #[test]
+    fn playbooks_find_ansibles_words_for_what_is_undefined() {
+        assert_eq!(as_registered("pb.yml:1:2: `x` is not defined"), "pb.yml:1:2: 'x' is undefined");
+        assert_eq!(as_registered("`x.y.z` is not defined"), "'x.y' has no attribute 'z'");
+        assert_eq!(as_registered("`x` is empty"), "`x` is empty");
     }
 
     #[test]

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crate::inventory::{Entry, Node, NodeValue, Place, Source};
 
-use super::{Block, Directives, Expression, Handler, Item, Play, Playbook, Role, Task, Templates};
+use super::{Block, Directives, Expression, Handler, Item, Play, Playbook, Role, Task, Templates, inlined};
 
 mod gathered;
 mod undefined;
@@ -373,6 +373,8 @@ impl<'p> Finder<'p> {
         }
         for item in items {
             let Some(text) = item.as_str().filter(|_| item.tag.is_none()) else { continue };
+            let plain = inlined(text);
+            let text = plain.as_deref().unwrap_or(text);
             self.found(&item.place, text, !has_template(text), &around);
         }
     }
@@ -391,7 +393,12 @@ impl<'p> Finder<'p> {
         let first = self.uses.len();
         self.expressions(&own.when, around);
         self.staged(first, Stage::Condition);
-        own.environment.iter().chain(&own.notify).for_each(|node| self.node(node, around));
+        let first = self.uses.len();
+        own.environment.iter().for_each(|node| self.node(node, around));
+        // Such an entry is left out until facts are gathered.
+        let of_host = self.uses.iter_mut().skip(first).filter(|one| one.text.contains("ansible_env"));
+        of_host.for_each(|one| one.stage = Stage::Perhaps);
+        own.notify.iter().for_each(|node| self.node(node, around));
         for pick in KEYWORDS {
             let Some(node) = pick(own) else { continue };
             let first = self.uses.len();

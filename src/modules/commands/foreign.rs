@@ -49,6 +49,9 @@ struct Foreign;
 /// Keys of a result that Ansible uses itself, or that say again what the task said.
 const OWN_KEYS: [&str; 4] = ["invocation", "ansible_parsed", "deprecations", "warnings"];
 
+/// The key with which an action plugin says that its result is secret. The engine hides such a result.
+const NO_LOG: &str = "_ansible_no_log";
+
 impl Module for Foreign {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
@@ -87,9 +90,14 @@ fn outcome(call: &Call<'_>, answer: Result<Answer, Trouble>) -> Result<Outcome, 
     let Answer { value, warnings, secrets } = match answer {
         Ok(answer) => answer,
         Err(Trouble::Unreachable(why)) => return Err(Failure::new(Fault::Unreachable, why)),
-        Err(trouble) => return Err(failed(trouble.to_string())),
+        // The plugin has raised an error in place of a result.
+        Err(trouble) => {
+            return Err(failed(trouble.to_string()).registered_as(format!("Task failed: {trouble}")).unjudged());
+        }
     };
     let Value::Object(mut result) = without(value, &secrets) else { return Err(failed("no result".to_owned())) };
+    let is_secret = result.get(NO_LOG).is_some_and(|value| !value.is_null() && value != false);
+    let deprecations = result.shift_remove("deprecations").filter(|all| all.get(0).is_some());
     let own = result.get("warnings").and_then(Value::as_array).into_iter().flatten().filter_map(said);
     let mut said: Vec<String> = Vec::new();
     for text in warnings.into_iter().map(|text| masked(text, &secrets)).chain(own) {
@@ -99,6 +107,9 @@ fn outcome(call: &Call<'_>, answer: Result<Answer, Trouble>) -> Result<Outcome, 
         }
     }
     result.retain(|key, _| !key.starts_with("_ansible_") && !OWN_KEYS.contains(&key.as_str()));
+    result.extend((!said.is_empty()).then(|| ("warnings".to_owned(), Value::from(said))));
+    result.extend(deprecations.map(|all| ("deprecations".to_owned(), all)));
+    result.extend(is_secret.then(|| (NO_LOG.to_owned(), Value::from(true))));
     let diff = result.get("diff").map(diffs).unwrap_or_default();
     let flag = |result: &mut Map<String, Value>, key: &str| {
         result.shift_remove(key).as_ref().and_then(crate::contract::arguments::boolean).unwrap_or(false)

@@ -133,6 +133,12 @@ impl<'a> Evaluator<'a> {
     }
 }
 
+/// Returns whether the message of a template's failure says that something is undefined.
+#[must_use]
+pub fn is_about_undefined(message: &str) -> bool {
+    message.contains("undefined") || message.contains("is not defined")
+}
+
 /// Returns the problem with a text that is data, where an expression must be.
 pub(crate) fn untrusted(place: &Place) -> Problem {
     let message =

@@ -4,7 +4,7 @@ use serde_json::{Map, Value, json};
 
 use crate::contract::arguments::is_template;
 use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::control::conditions::{Evaluator, text_node, untrusted};
+use crate::control::conditions::{Evaluator, is_about_undefined, text_node, untrusted};
 use crate::events::Fault;
 use crate::inventory::{Node, NodeValue, Problem};
 use crate::transport::BoxFuture;
@@ -63,13 +63,13 @@ fn shown(call: &Call<'_>, var: &Value, written: &Node) -> Result<Map<String, Val
         return Err(untrusted(place));
     }
     // A list leaves `omit` out, and keeps null.
-    let list = NodeValue::Sequence(vec![text_node(place, &format!("{{{{ {expression} }}}}"))]);
-    let (value, warning) = match call.templates.value(&Node::new(place, list), call.scope) {
+    let list = Node::new(place, NodeValue::Sequence(vec![text_node(place, &format!("{{{{ {expression} }}}}"))]));
+    let (value, warning) = match call.templates.value(&list, call.scope) {
         Ok(mut list) => match list.get_mut(0) {
             Some(value) => (value.take(), None),
             None => (Value::from("<<Omit>>"), Some(format!("`{expression}` could not be omitted"))),
         },
-        Err(problem) if problem.message.contains("undefined") => {
+        Err(problem) if is_about_undefined(&problem.message) => {
             (Value::from("VARIABLE IS NOT DEFINED!"), Some(problem.message))
         }
         Err(problem) => return Err(problem),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::engine::play::outcome::TaskResult;
+use crate::engine::play::outcome::{TaskResult, as_registered};
 use crate::engine::run::halt::halts;
 use crate::engine::run::scope::HostScope;
 use crate::events::{Diff, Fault, Kind, Status};
@@ -95,7 +95,10 @@ impl PreparedTask<'_> {
                 // A task that could not even start lacks the values that `until` asks for. Its own reason says more.
                 Err(_) if end.failed() => return end,
                 Err(problem) => {
-                    return TaskResult { hidden: end.hidden, ..TaskResult::failure(Fault::Failed, problem.to_string()) };
+                    return TaskResult {
+                        hidden: end.hidden,
+                        ..TaskResult::failure(Fault::Failed, problem.to_string())
+                    };
                 }
             }
             if attempt > retries {
@@ -175,7 +178,7 @@ impl PreparedTask<'_> {
         if !self.wants_diff(scope) {
             end.diff.clear();
         } else if !end.result.contains_key("diff") {
-            let mut all: Vec<Value> = end.diff.iter().map(as_registered).collect();
+            let mut all: Vec<Value> = end.diff.iter().map(registered_diff).collect();
             let is_list = all.len() > 1 || ["blockinfile", "copy", "lineinfile", "template"].contains(&self.row.name);
             end.add_unshown("diff", if is_list { Value::Array(all) } else { all.pop().unwrap_or_default() });
         }
@@ -259,14 +262,14 @@ fn handlers_in(values: Vec<Value>) -> Result<Vec<String>, Failure> {
     Ok(names)
 }
 
-fn as_registered(diff: &Diff) -> Value {
+fn registered_diff(diff: &Diff) -> Value {
     json!({"before_header": diff.path, "after_header": diff.path, "before": diff.before, "after": diff.after})
 }
 
 /// Marks a task as failed because a condition on its result could not be evaluated.
 fn fail_for(end: &mut TaskResult, keyword: &str, problem: &Problem) {
     let first = if end.failed() { "Module" } else { "Action" };
-    let why = format!("Error rendering expression: {}", problem.message);
+    let why = format!("Error rendering expression: {}", as_registered(&problem.message));
     let msg = format!("Task failed: {first} failed: A '{keyword}' expression failed: {why}");
     end.suppress_failure(keyword);
     end.add_unshown(&format!("{keyword}_result"), Value::from(why));

@@ -42,10 +42,11 @@ pub(crate) enum Pace {
 }
 
 impl PreparedTask<'_> {
-    /// Returns how long the task may take because of `async`. A check run does nothing that takes long.
+    /// Returns how long the task may take because of `async`. A task that only checks does nothing that takes long.
     pub(super) fn async_limit(&self, scope: &HostScope<'_>) -> Result<Option<Duration>, Failure> {
         let limit = self.in_seconds(scope, "async", self.task.r#async.as_ref())?;
-        Ok(limit.filter(|limit| !limit.is_zero() && self.engine.permit.is_some()))
+        let Some(limit) = limit.filter(|limit| !limit.is_zero()) else { return Ok(None) };
+        Ok(self.engine.permit.as_ref().or(self.permit(self.mode(scope)?)).map(|_| limit))
     }
 
     pub(super) fn in_seconds(

@@ -106,15 +106,17 @@ impl PreparedTask<'_> {
 
     fn problems_in(&self, included: &Included) -> Vec<Problem> {
         let mut problems = Vec::new();
+        // A host continues alone while its member is down.
+        let is_strict = self.is_checked_strictly() || !self.engine.members.alone().is_empty();
         let outer = self.chain.split_last().map(|(_, outer)| outer).unwrap_or_default();
         let apply = self.task.include.iter().map(|include| &include.apply);
         let chain: Vec<&Directives> = outer.iter().copied().chain(apply).chain([&included.block.directives]).collect();
         each_item_with_directives(&included.block.block, &chain, &mut |task, chain| {
-            problems.extend(tasks::included(self.written_play, self.task, task, chain));
+            problems.extend(tasks::included(self.written_play, self.task, task, chain, is_strict));
         });
         for handler in &included.handlers {
             let chain = handler_chain(self.written_play, handler);
-            problems.extend(tasks::included(self.written_play, self.task, &handler.task, &chain));
+            problems.extend(tasks::included(self.written_play, self.task, &handler.task, &chain, is_strict));
         }
         problems
     }

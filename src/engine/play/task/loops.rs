@@ -2,12 +2,13 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::engine::play::outcome::TaskResult;
+use crate::engine::play::outcome::{TaskResult, as_registered};
 use crate::engine::run::halt::{Halt, halts};
 use crate::engine::run::scope::HostScope;
 use crate::events::{Fault, Kind, Status};
 use crate::inventory::{Node, NodeValue};
 use crate::modules::Failure;
+use crate::modules::conditions::is_about_undefined;
 use crate::modules::set_fact::check_names;
 use crate::playbook::LoopControl;
 use crate::playbook::template::text_of;
@@ -124,7 +125,7 @@ impl PreparedTask<'_> {
     fn label(&self, scope: &HostScope<'_>, item: Item<'_>, end: &mut TaskResult) -> Option<Value> {
         let node = self.task.loop_control.label.as_ref()?;
         let label = self.with_result(scope, end, Some(item)).render(node);
-        label.map_err(|failure| end.add_unshown("warnings", json!([failure.msg]))).ok()
+        label.map_err(|failure| end.add_unshown("warnings", json!([as_registered(&failure.msg)]))).ok()
     }
 
     /// Returns the items, or the task's result if there are none to be had.
@@ -217,7 +218,7 @@ fn defined_parts(scope: &HostScope<'_>, node: &Node) -> Result<Value, Failure> {
     match &node.value {
         NodeValue::Sequence(items) => {
             let parts = items.iter().map(|item| defined_parts(scope, item));
-            parts.filter(|part| !part.as_ref().is_err_and(|failure| failure.msg.contains("undefined"))).collect()
+            parts.filter(|part| !part.as_ref().is_err_and(|failure| is_about_undefined(&failure.msg))).collect()
         }
         NodeValue::Mapping(entries) => {
             entries.iter().map(|entry| Ok((entry.key.clone(), defined_parts(scope, &entry.value)?))).collect()

@@ -22,6 +22,7 @@ use parking_lot::Mutex;
 use serde_json::{Map, Value};
 
 use crate::engine::check::problems::with_help;
+use crate::engine::check::sites::is_strict_play;
 use crate::engine::check::{defaults, tasks};
 use crate::engine::cluster::fleet::{PlayFleet, PlayHosts};
 use crate::engine::live::context::Engine;
@@ -231,6 +232,11 @@ impl<'t> PreparedTask<'t> {
     /// Returns what evaluates conditions with these variables.
     fn evaluator<'s>(&'s self, scope: &'s HostScope<'_>) -> Evaluator<'s> {
         Evaluator { templates: &self.engine.run.templates, scope, origins: self.engine.kept.of(), host: scope.host }
+    }
+
+    /// Whether faults that are warnings elsewhere are errors here.
+    fn is_checked_strictly(&self) -> bool {
+        self.engine.run.options.strict || is_strict_play(self.written_play)
     }
 
     /// Reads a number of seconds, which may have a fraction.

@@ -22,13 +22,15 @@ pub(super) struct Call {
     pub(super) args: Node,
     /// Why there is no such module.
     pub(super) missing: Option<Problem>,
+    /// Whether the missing module counts only when the task runs, although ansible-core lacks it too.
+    pub(super) is_sought_late: bool,
     /// The template that gives the module's name.
     pub(super) template: Option<Node>,
 }
 
 impl Call {
     fn new(module: String, place: &Place, args: Node) -> Self {
-        Self { module, place: place.clone(), args, missing: None, template: None }
+        Self { module, place: place.clone(), args, missing: None, is_sought_late: false, template: None }
     }
 }
 
@@ -97,13 +99,19 @@ impl Reader<'_> {
     /// # Errors
     /// Why there is no ansible-core that could be asked.
     pub(super) fn foreign(&self, name: &str) -> Result<Option<String>, String> {
-        let plain = |part: &str| !part.is_empty() && part.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+        let plain =
+            |part: &str| !part.is_empty() && part.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == '-');
         if !name.split('.').all(plain) {
             return Ok(None);
         }
         let folders: Vec<&Path> = self.role.iter().map(|role| role.path.as_path()).collect();
         let own = self.role.as_ref().and_then(|role| collection_of(&role.path.join("tasks")));
-        let collections: Vec<String> = own.into_iter().chain(self.collections.iter().cloned()).collect();
+        let mut collections: Vec<String> = own.into_iter().chain(self.collections.iter().cloned()).collect();
+        if !collections.is_empty()
+            && !collections.iter().any(|name| name == "ansible.builtin" || name == "ansible.legacy")
+        {
+            collections.push("ansible.legacy".to_owned());
+        }
         let found = self.search.ansible.find(Kind::Module, name, &collections, &folders)?;
         Ok(found.map(|Found { name, .. }| self.as_in_tasks(name)))
     }
@@ -206,7 +214,7 @@ impl Reader<'_> {
             None if is_template(name) => {
                 Call { template: Some(text_like(node, name)), ..Call::new(name.to_owned(), &node.place, args) }
             }
-            None => self.missing_call(name, args, &node.place),
+            None => Call { is_sought_late: self.foreign(name).is_ok(), ..self.missing_call(name, args, &node.place) },
         }
     }
 

@@ -173,7 +173,7 @@ impl Reader<'_> {
 
     fn finished(&mut self, draft: Draft, node: &Node, wrong_already: bool) -> Option<(Box<Task>, Vec<String>)> {
         let mut calls = draft.calls.into_iter();
-        let Some(call) = calls.next() else {
+        let Some(mut call) = calls.next() else {
             if !wrong_already {
                 self.problem_with(&node.place, "the task calls no module", "add one, such as `command: …`");
             }
@@ -193,6 +193,7 @@ impl Reader<'_> {
             self.problems.push(problem.related(first, "the first is here"));
         }
         let mut directives = draft.directives;
+        directives.flaws.extend(call.missing.take_if(|_| call.is_sought_late));
         if let Some(place) = &draft.local {
             if let Some(other) = &directives.delegate_to {
                 let message = "`delegate_to` has no effect: `local_action` already sets where the task runs";

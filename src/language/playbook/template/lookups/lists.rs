@@ -36,7 +36,7 @@ pub(super) fn dict(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     let mut found = Vec::new();
     for term in call.terms {
         let Json::Object(entries) = term else {
-            return Err("expected a mapping; use `items` for a list".into());
+            return Err("this lookup plugin expects a dictionary; use `items` for a list".into());
         };
         found.extend(entries.iter().map(|(key, value)| json!({"key": key, "value": value})));
     }
