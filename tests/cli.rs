@@ -7,10 +7,14 @@ mod as_in_ansible;
 mod completion;
 #[path = "cli/due.rs"]
 mod due;
+#[path = "cli/inventories.rs"]
+mod inventories;
 #[path = "cli/jobs.rs"]
 mod jobs;
 #[path = "cli/on_paper.rs"]
 mod on_paper;
+#[path = "cli/options.rs"]
+mod options;
 #[path = "cli/past_runs.rs"]
 mod past_runs;
 #[path = "cli/plan.rs"]
@@ -46,7 +50,9 @@ impl Quorate {
     }
 
     fn file(&self, name: &str, text: &str) -> &Self {
-        std::fs::write(self.folder.path().join(name), text).unwrap();
+        let path = self.folder.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, text).unwrap();
         self
     }
 

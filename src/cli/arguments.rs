@@ -14,7 +14,7 @@ use super::exit;
 use super::window::Window;
 
 pub(super) use job::{JOBS, Job, JobCommand};
-pub(super) use options::{AnyCluster, Cluster, Connection, EtcdLogin, Output, Part, forks};
+pub(super) use options::{AnyCluster, Cluster, Connection, EtcdLogin, MOST_FORKS, Output, Part, forks};
 pub(super) use past_runs::{Format, Report, Runs};
 pub(super) use vault::{
     Create, Edit, Encrypt, EncryptString, EncryptWith, Rekey, ShortVaultPasswords, VaultCommand, VaultFiles,
@@ -24,7 +24,7 @@ pub(super) use vault::{
 /// Runs Ansible playbooks over SSH without costing a cluster its quorum.
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, max_term_width = 100, subcommand_required = true, arg_required_else_help = true)]
-#[command(after_help = exit::table())]
+#[command(after_help = exit::table(), args_override_self = true)]
 pub(super) struct Cli {
     #[command(subcommand)]
     pub(super) command: Command,
@@ -92,6 +92,9 @@ pub(super) enum Command {
     Vault {
         #[command(subcommand)]
         command: Box<VaultCommand>,
+        /// Has no effect; accepted because Ansible has it.
+        #[arg(short, long, global = true, hide = true, action = clap::ArgAction::Count)]
+        verbose: u8,
     },
     /// Show all guarded clusters of an inventory: members, health, leader, and which members may stop now.
     #[command(after_help = "Example:\n  quorate status -i inventory/prod.yml\n\n\
@@ -163,6 +166,16 @@ impl Command {
             Self::Lock { command: Lock::Show(cluster) } => Some(&mut cluster.connection),
             Self::Lock { command: Lock::Break(arguments) } => Some(&mut arguments.cluster.connection),
             Self::Receipts(arguments) => Some(&mut arguments.cluster.connection),
+            _ => None,
+        }
+    }
+
+    /// Returns the options for output, if the command runs tasks of the operator's.
+    pub(super) fn output(&mut self) -> Option<&mut Output> {
+        match self {
+            Self::Run(arguments) => Some(&mut arguments.output),
+            Self::Plan(arguments) => Some(&mut arguments.output),
+            Self::Exec(arguments) => Some(&mut arguments.output),
             _ => None,
         }
     }
@@ -260,7 +273,7 @@ pub(super) struct Run {
     /// Ask before each task: no, yes, or continue without asking.
     #[arg(long)]
     pub(super) step: bool,
-    /// Has no effect, since quorate keeps no facts between runs; accepted because Ansible has it.
+    /// Remove the cached facts of the inventory's hosts first.
     #[arg(long)]
     pub(super) flush_cache: bool,
     /// Run notified handlers even on hosts that failed.
@@ -283,6 +296,14 @@ pub(super) struct Run {
     pub(super) job: Option<String>,
 }
 
+impl Run {
+    /// Passes on to the connection's defaults what decides how settings and inventories are judged.
+    pub(super) fn share_strictness(&mut self) {
+        self.connection.defaults.is_strict = self.part.strict;
+        self.connection.defaults.is_job = self.job.is_some();
+    }
+}
+
 /// `quorate exec`.
 #[derive(Debug, Args)]
 pub(super) struct Exec {
@@ -298,6 +319,8 @@ pub(super) struct Exec {
     /// Run nothing; show on which hosts the command would run, and whether the cluster is healthy enough for it.
     #[arg(short = 'C', long)]
     pub(super) check: bool,
+    #[command(flatten)]
+    pub(super) ad_hoc: AdHoc,
     /// Run the command in the host's shell, so that pipes, variables and globs work.
     #[arg(long)]
     pub(super) shell: bool,
@@ -308,16 +331,51 @@ pub(super) struct Exec {
     #[arg(short, long = "args", value_name = "ARGUMENTS", conflicts_with_all = ["command", "shell"])]
     pub(super) arguments: Option<String>,
     /// The command and its arguments; each argument is passed unchanged.
-    #[arg(last = true, required_unless_present_any = ["module", "arguments"], value_name = "CMD")]
+    #[arg(last = true, required_unless_present_any = ["module", "arguments", "list_hosts"], value_name = "CMD")]
     pub(super) command: Vec<String>,
+}
+
+/// The options of `quorate exec` that it shares with `ansible` alone.
+#[derive(Debug, Args)]
+pub(super) struct AdHoc {
+    /// Only run on hosts that also match this host pattern.
+    #[arg(short, long, value_name = "PATTERN")]
+    pub(super) limit: Option<String>,
+    /// Only list the hosts.
+    #[arg(long)]
+    pub(super) list_hosts: bool,
+    /// Show what changes in files, line by line.
+    #[arg(short = 'D', long)]
+    pub(super) diff: bool,
+    /// Show each host's answer on a line of its own.
+    #[arg(short, long)]
+    pub(super) one_line: bool,
+    /// Also write each host's result as JSON to a file in this folder.
+    #[arg(short, long, value_name = "FOLDER")]
+    pub(super) tree: Option<PathBuf>,
+    /// Run in the background on the hosts, for at most this many seconds.
+    #[arg(short = 'B', long, value_name = "SECONDS")]
+    pub(super) background: Option<u32>,
+    /// With -B, ask for the result at this interval (default: 15); 0 does not wait for it.
+    #[arg(short = 'P', long, value_name = "SECONDS")]
+    pub(super) poll: Option<u32>,
+    /// Fail if the task takes longer than this.
+    #[arg(long, value_name = "SECONDS")]
+    pub(super) task_timeout: Option<u32>,
+    /// Folder with roles, files, modules, group_vars and host_vars, as if a playbook were in it.
+    #[arg(long, value_name = "FOLDER")]
+    pub(super) playbook_dir: Option<PathBuf>,
+    /// Remove the cached facts of the inventory's hosts first.
+    #[arg(long)]
+    pub(super) flush_cache: bool,
 }
 
 /// `quorate inventory`.
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("what").required(true).args(["list", "graph", "host"]))]
 pub(super) struct Inventory {
-    /// Inventory: a YAML or INI file, a folder of them, or a list of hosts ending in a comma; may be repeated.
-    #[arg(short, long, value_name = "INVENTORY")]
+    /// Inventory: a YAML, INI or TOML file, a script, a folder of them, or a list of hosts ending in a comma; may be repeated.
+    #[arg(short, long, value_name = "INVENTORY", alias = "inventory-file")]
     pub(super) inventory: Vec<PathBuf>,
     /// Print everything as JSON.
     #[arg(long)]
@@ -332,8 +390,26 @@ pub(super) struct Inventory {
     #[arg(requires = "graph", value_name = "GROUP")]
     pub(super) group: Option<String>,
     /// Include variables in the tree.
-    #[arg(long, requires = "graph")]
+    #[arg(long)]
     pub(super) vars: bool,
+    /// Print YAML instead of JSON.
+    #[arg(short, long)]
+    pub(super) yaml: bool,
+    /// Print TOML instead of JSON.
+    #[arg(long)]
+    pub(super) toml: bool,
+    /// Write to this file instead of standard output.
+    #[arg(long, value_name = "FILE")]
+    pub(super) output: Option<PathBuf>,
+    /// Variables for inventory plugins, and for the hosts that are shown: key=value, a JSON or YAML mapping, or @FILE.
+    #[arg(short, long = "extra-vars", value_name = "VARS")]
+    pub(super) extra_vars: Vec<String>,
+    /// Let inventory plugins ask their sources again instead of using their caches.
+    #[arg(long)]
+    pub(super) flush_cache: bool,
+    /// Has no effect; accepted because Ansible has it.
+    #[arg(short, long, hide = true, action = clap::ArgAction::Count)]
+    pub(super) verbose: u8,
     /// Print variables where they are set instead of merging them into each host.
     #[arg(long)]
     pub(super) export: bool,

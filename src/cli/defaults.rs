@@ -1,15 +1,19 @@
 //! The values of Ansible's settings that are kept beside the arguments of a command.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::engine::{BecomeSettings, FactCache, Gathering};
-use crate::inventory::{truth, written_path};
+use crate::engine::{BecomeSettings, FactCache, Gathering, VarsRoot};
+use crate::inventory::Rules;
 use crate::transport::SshArgumentText;
 
 /// Defaults for all plays that set nothing else.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Defaults {
+    /// Whether the command has `--strict`, which also applies to settings and inventories.
+    pub(super) is_strict: bool,
+    /// Whether the command is a scheduled job.
+    pub(super) is_job: bool,
     /// `any_errors_fatal`
     pub(super) any_errors_fatal: bool,
     /// `force_handlers`
@@ -44,8 +48,6 @@ pub(super) struct Defaults {
     pub(super) retry_files: bool,
     /// `retry_files_save_path`
     pub(super) retry_folder: Option<PathBuf>,
-    /// `hash_behaviour = merge`
-    pub(super) merges_hashes: bool,
     /// `fact_caching` and the settings that go with it
     pub(super) cache: CacheSettings,
     /// `become_method`, `become_exe` and `become_flags`
@@ -54,6 +56,54 @@ pub(super) struct Defaults {
     pub(super) accepts_new_keys: bool,
     /// The opposite of `error_on_missing_handler`
     pub(super) allows_missing_handlers: bool,
+    /// `transport`, unless it is SSH
+    pub(super) connection: Option<String>,
+    /// `become_user` with sudo
+    pub(super) sudo_user: Option<String>,
+    /// `become_user` with su
+    pub(super) su_user: Option<String>,
+    /// `task_timeout`; 0 means none
+    pub(super) task_timeout: u32,
+    /// `home`, below which roles and collections are installed
+    pub(super) home: Option<PathBuf>,
+    /// `private_role_vars`
+    pub(super) private_role_vars: Option<bool>,
+    /// The opposite of `invalid_task_attribute_failed`
+    pub(super) ignores_unknown_keywords: bool,
+    /// `playbook_vars_root`
+    pub(super) vars_root: VarsRoot,
+    /// The opposite of `inject_facts_as_vars`
+    pub(super) hides_facts: bool,
+    /// Settings that Ansible also takes as variables: the name of the variable, and its value
+    pub(super) variables: Vec<(&'static str, String)>,
+    /// `module_name`, for `exec`
+    pub(super) module: Option<String>,
+    /// `module_args`, for `exec`
+    pub(super) module_arguments: Option<String>,
+    /// `poll_interval`, for `exec`
+    pub(super) poll: Option<u32>,
+    /// `verbosity`, to which each `-v` adds
+    pub(super) verbosity: u8,
+    /// `force_color` or `nocolor`
+    pub(super) colour: Option<bool>,
+}
+
+/// The settings for inventories.
+#[derive(Clone, Debug, Default)]
+pub(super) struct InventorySettings {
+    /// `inventory`
+    pub(super) sources: Vec<String>,
+    /// Whether `-i` names the sources instead.
+    pub(super) are_named: bool,
+    /// Whether `any_unparsed_is_failed` is explicitly switched off.
+    pub(super) accepts_missing: bool,
+    /// Whether the warning about an empty inventory is switched off.
+    pub(super) hides_emptiness: bool,
+    /// `playbook_dir`, for commands without a playbook
+    pub(super) playbook_dir: Option<PathBuf>,
+    /// `export` in the section `inventory`
+    pub(super) export: bool,
+    pub(super) rules: Rules,
 }
 
 /// The settings for the cache of facts.
@@ -85,23 +135,10 @@ pub(super) struct VaultSettings {
     pub(super) encrypt_identity: Option<String>,
     pub(super) matching_ids: bool,
     pub(super) ask: bool,
-}
-
-impl VaultSettings {
-    /// Takes a setting of ansible.cfg, whose paths start from `folder`; returns whether it is one for vaults.
-    pub(super) fn take(&mut self, name: &str, value: &str, folder: &Path) -> Result<bool, String> {
-        let flag = || truth(value).ok_or_else(|| format!("`{name} = {value}`: expected true or false"));
-        match name {
-            "vault_password_file" => self.password_file = Some(written_path(folder, value)),
-            "vault_identity_list" => {
-                let items = value.split(',').map(str::trim).filter(|item| !item.is_empty());
-                self.identities = items.map(str::to_owned).collect();
-            }
-            "vault_encrypt_identity" => self.encrypt_identity = Some(value.to_owned()),
-            "vault_id_match" => self.matching_ids = flag()?,
-            "ask_vault_pass" => self.ask = flag()?,
-            _ => return Ok(false),
-        }
-        Ok(true)
-    }
+    /// The ID of passwords that are given without one.
+    pub(super) default_identity: Option<String>,
+    /// The salt for encrypting, in place of a random one.
+    pub(super) salt: Option<String>,
+    pub(super) editor: Option<String>,
+    pub(super) pager: Option<String>,
 }

@@ -3,69 +3,112 @@
 pub(super) mod dashes;
 
 use std::io::{IsTerminal, stdout};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::arguments::Exec as Arguments;
+use super::arguments::{AdHoc, Exec as Arguments};
 use super::exit::Exit;
 use super::prepare::OneTask;
 use super::signals::Signals;
 use super::sinks::{self, Reasons, Sinks};
-use super::{passwords, runtime};
-use crate::inventory::Source;
-use crate::report::{Folded, Style};
+use super::{console, inputs, inventories, passwords, runtime};
+use crate::events::Fault;
+use crate::inventory::{Limit, Source, UnknownNames};
+use crate::report::{Folded, Style, Tree, escaped_line};
+
+/// The seconds between two questions about a command in the background, as in Ansible.
+const POLL: u32 = 15;
 
 /// Runs the command.
 pub(super) fn run(arguments: &Arguments) -> Exit {
-    prepared(arguments).unwrap_or_else(|exit| exit)
+    let done = if arguments.ad_hoc.list_hosts { list_hosts(arguments) } else { prepared(arguments) };
+    done.unwrap_or_else(|exit| exit)
+}
+
+fn list_hosts(arguments: &Arguments) -> Result<Exit, Exit> {
+    let connection = &arguments.connection;
+    let play = Source::new("<command line>", format!("- hosts: {}\n", quoted(&arguments.pattern)));
+    let playbook = inputs::playbook(&play, connection, &inputs::search(connection, &play.name, &play, Vec::new()));
+    let inventory = inventories::read(connection, &playbook, None)?;
+    let mut warnings = Vec::new();
+    let limit = Limit::from_text(arguments.ad_hoc.limit.as_deref().unwrap_or_default(), &inventory, &mut warnings);
+    let hosts =
+        limit.and_then(|limit| inventory.select(&arguments.pattern, limit.as_ref(), UnknownNames::Warn, &mut warnings));
+    inventories::warn(warnings);
+    let hosts = hosts.map_err(|error| console::refuse(Fault::Input, &error.to_string()))?;
+    let lines: Vec<String> = hosts.iter().map(|host| format!("    {}\n", escaped_line(host))).collect();
+    Ok(console::answer(&format!("  hosts ({}):\n{}", hosts.len(), lines.concat())))
 }
 
 fn prepared(arguments: &Arguments) -> Result<Exit, Exit> {
-    let Arguments { connection, output, .. } = arguments;
+    let Arguments { connection, output, ad_hoc, .. } = arguments;
     let OneTask { run, state, id, connector } =
-        OneTask::new(&play(arguments), "exec", connection, output, |options| options.check = arguments.check)?;
+        OneTask::new(&play(arguments), "exec", connection, output, |options| {
+            options.check = arguments.check;
+            options.diff = ad_hoc.diff || connection.defaults.diff;
+            options.limit.clone_from(&ad_hoc.limit);
+            options.flush_cache = ad_hoc.flush_cache;
+        })?;
     let passwords = passwords::read(connection)?.with_etcd(&arguments.login)?;
+    let tree = ad_hoc.tree.as_deref().map(tree).transpose()?;
     let (journal, _) = sinks::journal(&state, &id, output)?;
     let style = Style::for_terminal(stdout().is_terminal());
     let folded = |_| {
-        let folded = Folded::new(stdout(), style).naming_all(output.verbose > 0);
+        let folded = Folded::new(stdout(), style).naming_all(output.verbose > 0).in_lines(ad_hoc.one_line);
         Box::new(if stdout().is_terminal() { folded.counting() } else { folded }) as _
     };
-    let readers = sinks::reader(output, sinks::head(&journal), folded);
+    let mut readers = sinks::reader(output, sinks::head(&journal), folded);
+    readers.extend(tree.map(|tree| Box::new(tree) as _));
     let interrupt = Signals::default().caught()?;
     let sinks = Sinks { vital: Box::new(journal), readers, reasons: Reasons::OnStandardError };
     Ok(runtime::perform(&run, &state, &connector, passwords, interrupt, sinks))
 }
 
-/// Returns the play as text. JSON is YAML; `!unsafe` keeps every word as it was typed, including braces.
+fn tree(folder: &Path) -> Result<Tree, Exit> {
+    Tree::create(folder).map_err(|error| console::refuse(Fault::Disk, &format!("{}: {error}", folder.display())))
+}
+
+/// Returns the play as text, named as if it were in `--playbook-dir`. JSON is YAML.
 fn play(arguments: &Arguments) -> Arc<Source> {
+    let mut lines = if arguments.command.is_empty() { module_call(arguments) } else { command(arguments) };
+    let AdHoc { background, poll, task_timeout, playbook_dir, .. } = &arguments.ad_hoc;
+    if let Some(seconds) = background.filter(|seconds| *seconds > 0) {
+        let poll = poll.or(arguments.connection.defaults.poll).unwrap_or(POLL);
+        lines.extend([format!("async: {seconds}"), format!("poll: {poll}")]);
+    }
+    lines.extend(task_timeout.map(|seconds| format!("timeout: {seconds}")));
+    let (hosts, task) = (quoted(&arguments.pattern), lines.join("\n      "));
+    let folder: Option<&PathBuf> = playbook_dir.as_ref().or(arguments.connection.inventories.playbook_dir.as_ref());
+    Source::new(
+        folder.map_or(Path::new(""), PathBuf::as_path).join("<command line>"),
+        format!("- hosts: {hosts}\n  gather_facts: false\n  tasks:\n    - {task}\n"),
+    )
+}
+
+/// Returns the lines of a task that runs the command. `!unsafe` keeps every word as it was typed, including braces.
+fn command(arguments: &Arguments) -> Vec<String> {
+    let line = quoted(&arguments.command.join(" "));
     let task = if arguments.shell {
-        format!("shell: {{ cmd: !unsafe {} }}", quoted(&arguments.command.join(" ")))
+        format!("shell: {{ cmd: !unsafe {line} }}")
     } else {
         let words: Vec<String> = arguments.command.iter().map(|word| format!("!unsafe {}", quoted(word))).collect();
         format!("command: {{ argv: [ {} ], expand_argument_vars: false }}", words.join(", "))
     };
-    let name = quoted(&arguments.command.join(" "));
-    if arguments.command.is_empty() {
-        return module_play(arguments);
-    }
-    let mut play = format!("- hosts: {}\n  gather_facts: false\n", quoted(&arguments.pattern));
-    play.push_str(&format!("  tasks:\n    - name: !unsafe {name}\n      {task}\n"));
-    Source::new("<command line>", play)
+    vec![format!("name: !unsafe {line}"), task]
 }
 
-/// Returns the play that calls a module. Its arguments are read like those on the line of a task, with their templates.
-fn module_play(arguments: &Arguments) -> Arc<Source> {
-    let module = arguments.module.as_deref().unwrap_or("command");
-    let given = arguments.arguments.as_deref().unwrap_or_default().trim();
+/// Returns the lines of a task that calls a module. Its arguments are read like those on the line of a task, with their templates.
+fn module_call(arguments: &Arguments) -> Vec<String> {
+    let defaults = &arguments.connection.defaults;
+    let module = arguments.module.as_deref().or(defaults.module.as_deref()).unwrap_or("command");
+    let given = arguments.arguments.as_deref().or(defaults.module_arguments.as_deref()).unwrap_or_default().trim();
     let is_mapping = serde_json::from_str::<serde_json::Value>(given).is_ok_and(|value| value.is_object());
-    let given = if is_mapping { given.to_owned() } else { quoted(given) };
-    let given = if given == "\"\"" { String::new() } else { given };
-    let play = format!(
-        "- hosts: {}\n  gather_facts: false\n  tasks:\n    - {}: {given}\n",
-        quoted(&arguments.pattern),
-        quoted(module)
-    );
-    Source::new("<command line>", play)
+    match (module.contains("{{"), is_mapping) {
+        (true, true) => vec![format!("action: {}", quoted(module)), format!("args: {given}")],
+        (true, false) => vec![format!("action: {}", quoted(&format!("{module} {given}")))],
+        (false, _) if is_mapping || given.is_empty() => vec![format!("{}: {given}", quoted(module))],
+        (false, _) => vec![format!("{}: {}", quoted(module), quoted(given))],
+    }
 }
 
 /// Returns a text as a string of JSON.

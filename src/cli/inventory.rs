@@ -1,13 +1,18 @@
 //! `quorate inventory`: shows the inventory exactly as `ansible-inventory` (ansible-core 2.21) does, byte for byte.
 
+mod documents;
+
 use std::collections::HashSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use self::documents::Documents;
+pub(super) use self::documents::Format;
 use crate::ansible::Ansible;
 use crate::inventory::python::{self, Json};
 use crate::inventory::{
-    Inventory, InventoryError, Limit, PatternError, Sources, UnknownNames, Vars, Vault, Warning, nearest,
+    Entry, Inventory, InventoryError, Limit, PatternError, Rules, Sources, UnknownNames, Vars, Vault, Warning, merge,
+    nearest,
 };
 
 /// Variables that Ansible sets itself for every host, and therefore does not list (ansible-core 2.21, `constants.py: INTERNAL_STATIC_VARS`).
@@ -138,11 +143,32 @@ pub fn inventory_with(
     if options.sources.is_empty() {
         return Err(InventoryCommandError::NoSource);
     }
+    let manner = Manner { vault: vault.clone(), rules: Rules::default(), extra: Vec::new(), format: None };
+    show(options, &manner, out)
+}
+
+/// What the settings and further options of the command decide.
+pub(super) struct Manner {
+    pub(super) vault: Vault,
+    pub(super) rules: Rules,
+    /// The variables of `-e`, which each host gets.
+    pub(super) extra: Vec<Entry>,
+    /// The format in place of JSON.
+    pub(super) format: Option<Format>,
+}
+
+/// Works like [`inventory_with`], also without any source.
+pub(super) fn show(
+    options: &InventoryOptions,
+    manner: &Manner,
+    out: &mut dyn Write,
+) -> Result<Vec<Warning>, InventoryCommandError> {
+    let vault = &manner.vault;
     let playbook_dir = options.playbook_dir.as_deref().unwrap_or(Path::new("."));
     let ansible = Ansible::of(std::env::var_os("QUORATE_ANSIBLE_PYTHON").map(PathBuf::from), playbook_dir);
     let sources = Sources { paths: &options.sources, playbook_dir: Some(playbook_dir), vault: vault.clone(), ansible };
-    let (inventory, mut warnings) = Inventory::from_sources(&sources)?;
-    let view = View { inventory: &inventory, options, vault };
+    let (inventory, mut warnings) = Inventory::from_sources_by(&sources, &manner.rules)?;
+    let view = View { inventory: &inventory, options, manner };
     let text = match &options.show {
         Show::List => {
             complete(&inventory, None)?;
@@ -151,8 +177,10 @@ pub fn inventory_with(
                 None => None,
             };
             let hosts = inventory.select("all", limit.as_ref(), UnknownNames::Refuse, &mut warnings)?;
-            view.list(&hosts, out)?;
-            String::new()
+            match manner.format {
+                Some(format) => view.document(&hosts, format)?,
+                None => view.list(&hosts, out).map(|()| String::new())?,
+            }
         }
         Show::Graph(group) => {
             if options.vars {
@@ -169,7 +197,8 @@ pub fn inventory_with(
             match hosts.as_slice() {
                 [host] => {
                     complete(&inventory, Some(host))?;
-                    python::json(vars_json(&view.host_vars(host)))
+                    let vars = view.host_vars(host);
+                    manner.format.map_or_else(|| Ok(python::json(vars_json(&vars))), |format| format.of_vars(&vars))?
                 }
                 _ => {
                     let pattern = pattern.clone();
@@ -195,7 +224,7 @@ fn vars_json(vars: &Vars) -> Json<'_> {
 struct View<'i> {
     inventory: &'i Inventory,
     options: &'i InventoryOptions,
-    vault: &'i Vault,
+    manner: &'i Manner,
 }
 
 impl View<'_> {
@@ -204,9 +233,30 @@ impl View<'_> {
         let vars = if self.options.export {
             self.inventory.own_host_vars(host, self.options.playbook_dir.is_some())
         } else {
-            self.inventory.host_vars(host)
+            self.with_extra(self.inventory.host_vars(host))
         };
         self.shown(vars)
+    }
+
+    fn with_extra(&self, mut vars: Vars) -> Vars {
+        for Entry { key, value, .. } in self.manner.extra.iter().cloned() {
+            match vars.get_mut(&key).filter(|_| self.manner.rules.merges_hashes) {
+                Some(lower) => merge(lower, value),
+                None => drop(vars.insert(key, value)),
+            }
+        }
+        vars
+    }
+
+    /// Returns the inventory as a file in that format.
+    fn document(&self, hosts: &[&str], format: Format) -> std::io::Result<String> {
+        let documents = Documents {
+            inventory: self.inventory,
+            shown: hosts.iter().copied().collect(),
+            host_vars: &|host| self.host_vars(host),
+            group_vars: &|group| if self.options.export { self.group_vars(group) } else { Vars::new() },
+        };
+        documents.written(format)
     }
 
     fn group_vars(&self, group: &str) -> Vars {
@@ -219,9 +269,9 @@ impl View<'_> {
         vars.retain(|key, _| !INTERNAL.contains(&key.as_str()));
         for value in vars.values_mut() {
             if matches!(self.options.show, Show::Graph(_)) {
-                *value = self.vault.opened(value).into_owned();
+                *value = self.manner.vault.opened(value).into_owned();
             }
-            self.vault.mask(value);
+            self.manner.vault.mask(value);
         }
         vars
     }

@@ -10,9 +10,9 @@ use crate::inventory::Node;
 use crate::playbook::{Item, Play, Role, Task};
 use crate::report::escaped_line;
 
-/// Returns the requested tags.
+/// Returns the requested tags. Those of the command line add to those of the settings, as in Ansible.
 pub(super) fn tags(part: &Part, defaults: &Defaults) -> Tags {
-    let given = |said: &Vec<String>, set: &Vec<String>| if said.is_empty() { set.clone() } else { said.clone() };
+    let given = |said: &[String], set: &[String]| set.iter().chain(said).map(|tag| tag.trim().to_owned()).collect();
     Tags { only: given(&part.tags, &defaults.tags), skip: given(&part.skip_tags, &defaults.skip_tags) }
 }
 

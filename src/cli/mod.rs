@@ -74,7 +74,7 @@ pub fn main() -> ExitCode {
 }
 
 fn dispatch(mut command: Command) -> Exit {
-    if let Some(Err(exit)) = command.connection().map(settings::apply) {
+    if let Err(exit) = apply_settings(&mut command) {
         return exit;
     }
     if let Command::Run(arguments) = &command
@@ -91,7 +91,7 @@ fn dispatch(mut command: Command) -> Exit {
         Command::Report(arguments) => report::run(&arguments),
         Command::Job(arguments) => job::run(&arguments),
         Command::Inventory(arguments) => show_inventory::run(&arguments),
-        Command::Vault { command } => vault::run(&command),
+        Command::Vault { command, .. } => vault::run(&command),
         Command::Etcd { command: Etcd::Status(arguments) } => etcd_status::run(&arguments),
         Command::Status(arguments) => status::run(&arguments),
         Command::Guards { command } => guards::run(command.as_ref().map(|Guards::Show { name }| name.as_str())),
@@ -105,6 +105,21 @@ fn dispatch(mut command: Command) -> Exit {
         Command::Man { folder } => man::run(&folder),
         Command::Completions(arguments) => completions::run(&arguments),
     }
+}
+
+fn apply_settings(command: &mut Command) -> Result<(), Exit> {
+    match command {
+        Command::Run(arguments) => arguments.share_strictness(),
+        Command::Plan(arguments) => arguments.connection.defaults.is_strict = arguments.part.strict,
+        _ => {}
+    }
+    let Some(connection) = command.connection() else { return Ok(()) };
+    settings::apply(connection)?;
+    let verbosity = connection.defaults.verbosity;
+    if let Some(output) = command.output() {
+        output.verbose = output.verbose.saturating_add(verbosity);
+    }
+    Ok(())
 }
 
 /// Shows `--help`, `--version`, or what is wrong with the arguments, which may contain arbitrary bytes.

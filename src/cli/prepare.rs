@@ -10,10 +10,10 @@ use super::arguments::{Connection, Output};
 use super::console::refuse;
 use super::exit::Exit;
 use super::sinks::journal_fault;
-use super::{diagnostic, inputs};
+use super::{diagnostic, inputs, inventories};
 use crate::engine::{Options, Run};
 use crate::events::Fault;
-use crate::inventory::{Place, Problem, Source, looks};
+use crate::inventory::{Place, Problem, Source, is_host_list, looks};
 use crate::journal::StateDir;
 use crate::playbook::Search;
 use crate::transport::ConnectError;
@@ -52,10 +52,12 @@ pub(super) fn options(
     options.r#become = connection.r#become;
     options.force_handlers = connection.defaults.force_handlers;
     options.vault = connection.vault.vault.clone();
-    options.strategy.clone_from(&connection.defaults.strategy);
     options.error_on_missing_handler = !connection.defaults.allows_missing_handlers;
-    options.any_errors_fatal = connection.defaults.any_errors_fatal;
-    options.merges_hashes = connection.defaults.merges_hashes;
+    options.managed.clone_from(&connection.defaults.managed);
+    options.injects_facts = !connection.defaults.hides_facts;
+    options.settings = inputs::setting_variables(connection);
+    options.vars_root = connection.defaults.vars_root;
+    options.merges_hashes = connection.inventories.rules.merges_hashes;
     options.fact_cache = connection.defaults.cache.cache();
     options.become_settings.clone_from(&connection.defaults.r#become);
     options.host_key_checking = !connection.defaults.accepts_new_keys;
@@ -71,7 +73,7 @@ pub(super) struct OneTask {
 }
 
 impl OneTask {
-    /// Prepares the run; `what` is the command's name for it.
+    /// Prepares the run; `what` is the command's name for it. If the play's name has a folder, that is the playbook's folder.
     pub(super) fn new(
         play: &Arc<Source>,
         what: &str,
@@ -86,10 +88,13 @@ impl OneTask {
             let pattern = Source::new(&play.name, hosts.as_str().unwrap_or_default());
             hosts.place = Place::new(&pattern, 0, pattern.text.len());
         }
-        let inventory = inputs::inventory(connection, None)?;
+        let folder = play.name.parent().filter(|folder| !folder.as_os_str().is_empty());
+        let inventory = inventories::read(connection, &playbook, folder)?;
         let (state, id) = new_run(output)?;
         let mut options = options(what, connection, search, &state, &id)?;
         what.clone_into(&mut options.command);
+        options.playbook_folder = folder.map(Path::to_path_buf);
+        options.search.playbook = folder.unwrap_or(Path::new("")).to_path_buf();
         options.verbosity = output.verbose;
         set(&mut options);
         let run = Run::prepare(playbook, inventory, options).map_err(|problems| diagnostic::refuse(&problems))?;
@@ -103,13 +108,17 @@ impl OneTask {
 /// Returns an inventory source with its whole path; a list of hosts stays as it is.
 fn whole(source: &str) -> String {
     let absolute = |path: &Path| std::path::absolute(path).ok();
-    let path = (!source.contains(',')).then(|| looks::at(Path::new(source), absolute)).flatten();
+    let path = (!is_list(source)).then(|| looks::at(Path::new(source), absolute)).flatten();
     path.map_or_else(|| source.to_owned(), |path| path.to_string_lossy().into_owned())
+}
+
+fn is_list(source: &str) -> bool {
+    is_host_list(Path::new(source))
 }
 
 /// Returns the folder of the first inventory that is a file or a folder: the value of `inventory_dir`.
 fn inventory_dir(sources: &[String]) -> Option<PathBuf> {
-    let first = sources.iter().find(|source| !source.contains(','))?;
+    let first = sources.iter().find(|source| !is_list(source))?;
     looks::at(Path::new(first), |first| {
         let path = std::fs::canonicalize(first).ok()?;
         if path.is_dir() { Some(path) } else { path.parent().map(Path::to_path_buf) }
@@ -141,7 +150,7 @@ pub(super) fn require_hosts(run: &Run) -> Result<(), Exit> {
         return Ok(());
     }
     if run.options.inventory_sources.is_empty() {
-        return Err(inputs::no_inventory());
+        return Err(inventories::none_given());
     }
     let problems = run.plays().iter().filter_map(|play| play.without_hosts.clone());
     let problems = problems.map(|why| Problem { message: format!("no hosts to run on: {}", why.message), ..why });

@@ -4,21 +4,31 @@ use std::io::{IsTerminal as _, Write as _, stdin};
 
 use secrecy::ExposeSecret as _;
 
-use super::console::refuse;
+use super::arguments::Connection;
+use super::console::{self, refuse};
 use super::exit::Exit;
 use super::secret;
 use crate::events::Fault;
-use crate::inventory::{Entry, Node, NodeValue, ScalarStyle};
+use crate::inventory::{Entry, Node, NodeValue, ScalarStyle, python};
 use crate::playbook::{Playbook, Prompt, Scope, Templates, Variable};
+use crate::report::escaped_line;
 
 /// Sets the variables that plays ask for, unless `-e` has them. With `asks`, the operator types them; otherwise they get their defaults.
-pub(super) fn answer(playbook: &mut Playbook, extra: &[Entry], asks: bool) -> Result<(), Exit> {
+pub(super) fn answer(
+    playbook: &mut Playbook,
+    extra: &[Entry],
+    connection: &Connection,
+    asks: bool,
+) -> Result<(), Exit> {
     for play in &mut playbook.plays {
         for prompt in &play.prompts {
             if extra.iter().any(|entry| entry.key == prompt.name) {
                 continue;
             }
-            let value = value_of(prompt, asks)?;
+            let known = Known { vars: &play.directives.vars, extra };
+            let value = if asks { value_of(&known.rendered(prompt), connection)? } else { unasked(prompt) };
+            let tag = prompt.r#unsafe.then(|| "!unsafe".to_owned());
+            let value = Node { tag: value.tag.clone().or(tag), ..value };
             let entry = Entry { key: prompt.name.clone(), key_place: prompt.place.clone(), value };
             play.directives.vars.retain(|known| known.key != entry.key);
             play.directives.vars.push(entry);
@@ -27,42 +37,97 @@ pub(super) fn answer(playbook: &mut Playbook, extra: &[Entry], asks: bool) -> Re
     Ok(())
 }
 
-fn value_of(prompt: &Prompt, asks: bool) -> Result<Node, Exit> {
-    let typed = if asks { typed(prompt)? } else { None };
-    let tag = prompt.r#unsafe.then(|| "!unsafe".to_owned());
-    let node = match (typed, &prompt.default) {
-        (Some(text), _) => Node::new(&prompt.place, NodeValue::String(text, ScalarStyle::Quoted)),
-        (None, Some(default)) => default.clone(),
-        (None, None) => Node::new(&prompt.place, NodeValue::String(String::new(), ScalarStyle::Quoted)),
-    };
-    let node = Node { tag: tag.or(node.tag.clone()), ..node };
-    match &prompt.encrypt {
-        Some(kind) if asks => hashed(prompt, kind, &node),
-        _ => Ok(node),
+/// The variables that a question can use: those of its play, earlier answers, and `-e`.
+struct Known<'k> {
+    vars: &'k [Entry],
+    extra: &'k [Entry],
+}
+
+impl Known<'_> {
+    /// Returns a question with its templates rendered. Those that need other variables stay as they are.
+    fn rendered(&self, prompt: &Prompt) -> Prompt {
+        let render = |written: &Option<String>| written.as_ref().map(|text| self.text(prompt, text));
+        let is_template = |node: &&Node| node.tag.is_none() && node.as_str().is_some();
+        let default = prompt.default.as_ref().filter(is_template).and_then(Node::as_str);
+        Prompt {
+            prompt: render(&prompt.prompt),
+            encrypt: render(&prompt.encrypt),
+            salt: render(&prompt.salt),
+            default: default.map(|text| text_at(prompt, self.text(prompt, text))).or_else(|| prompt.default.clone()),
+            ..prompt.clone()
+        }
     }
+
+    fn text(&self, prompt: &Prompt, written: &str) -> String {
+        match Templates::new().value(&text_at(prompt, written.to_owned()), self) {
+            Ok(serde_json::Value::String(text)) => text,
+            Ok(serde_json::Value::Number(number)) => number.to_string(),
+            _ => written.to_owned(),
+        }
+    }
+}
+
+impl Scope for Known<'_> {
+    fn get(&self, name: &str) -> Option<Variable> {
+        let entry = self.vars.iter().chain(self.extra).rfind(|entry| entry.key == name)?;
+        Some(Variable::Source(entry.value.clone()))
+    }
+
+    fn names(&self) -> Vec<String> {
+        self.vars.iter().chain(self.extra).map(|entry| entry.key.clone()).collect()
+    }
+}
+
+fn text_at(prompt: &Prompt, text: String) -> Node {
+    Node::new(&prompt.place, NodeValue::String(text, ScalarStyle::Quoted))
+}
+
+/// Returns the value for a playbook that is only checked.
+fn unasked(prompt: &Prompt) -> Node {
+    prompt.default.clone().unwrap_or_else(|| text_at(prompt, String::new()))
+}
+
+fn value_of(prompt: &Prompt, connection: &Connection) -> Result<Node, Exit> {
+    let typed = if stdin().is_terminal() { typed(prompt)?.map(|text| text_at(prompt, text)) } else { None };
+    let node = match typed.or_else(|| prompt.default.clone()) {
+        Some(node) => {
+            if let Some(text) = node.as_str().filter(|_| prompt.private) {
+                connection.vault.vault.hide_text(text);
+            }
+            // In Ansible, each answer is text.
+            if node.as_str().is_some() { node } else { text_at(prompt, python::str(&node)) }
+        }
+        None => unanswered(prompt, connection)?,
+    };
+    match &prompt.encrypt {
+        Some(kind) => hashed(prompt, kind, &node),
+        None => Ok(node),
+    }
+}
+
+/// Returns the value of a question that has neither a terminal nor a default: the text `None`, as in Ansible.
+fn unanswered(prompt: &Prompt, connection: &Connection) -> Result<Node, Exit> {
+    let what = format!("{}: the playbook asks for `{}`, but there is no terminal", prompt.place, prompt.name);
+    let help = format!("give it with `-e {}=VALUE`, or `-e @FILE` if it is secret", prompt.name);
+    // The hash of a word that everybody knows must not become a password.
+    if connection.defaults.is_strict || connection.defaults.is_job || prompt.encrypt.is_some() {
+        return Err(refuse(Fault::Input, &format!("{what}\n  help: {help}")));
+    }
+    console::say(&escaped_line(&format!("[WARNING]: {what}, so it is the text `None`; {help}")));
+    Ok(text_at(prompt, "None".to_owned()))
 }
 
 /// Returns what the operator types; nothing if the default is to be used.
 fn typed(prompt: &Prompt) -> Result<Option<String>, Exit> {
     let wrong = |why: String| refuse(Fault::Input, &format!("{}: {why}", prompt.place));
-    if !stdin().is_terminal() {
-        return match prompt.default {
-            Some(_) => Ok(None),
-            None => Err(wrong(format!(
-                "the playbook asks for `{0}`, but there is no terminal\n  help: give it with `-e {0}=VALUE`, or `-e @FILE` if it is secret",
-                prompt.name
-            ))),
-        };
-    }
-    let default =
-        prompt.default.as_ref().and_then(Node::as_str).map(|default| format!(" [{default}]")).unwrap_or_default();
-    let about = prompt.prompt.clone().unwrap_or_else(|| format!("input for {}", prompt.name));
+    let default = prompt.default.as_ref().map(|default| format!(" [{}]", python::str(default))).unwrap_or_default();
+    let about = prompt.prompt.clone().unwrap_or_else(|| prompt.name.clone());
     loop {
         let first = line(&format!("{about}{default}: "), prompt.private).map_err(wrong)?;
-        if !prompt.confirm || line(&format!("confirm {about}: "), prompt.private).map_err(wrong)? == first {
+        if !prompt.confirm || line(&format!("confirm {about}{default}: "), prompt.private).map_err(wrong)? == first {
             return Ok(Some(first).filter(|text| !text.is_empty() || prompt.default.is_none()));
         }
-        super::console::say("the two values differ; type both again");
+        console::say("the two values differ; type both again");
     }
 }
 

@@ -128,6 +128,7 @@ fn repeat(mut past: Past, state: &StateDir, arguments: &Arguments) -> Result<Exi
         );
         return Err(console::refuse(Fault::Input, &why));
     };
+    asked.share_strictness();
     settings::apply(&mut asked.connection)?;
     // The original time limit has passed, or would now mean another day.
     if let (Some(Window { said, .. }), None, false) = (&asked.part.until, &arguments.until, arguments.no_until) {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::arguments::{Connection, EtcdLogin, Output, Part, Run as Arguments};
 use super::defaults::Defaults;
 use super::exit::Exit;
-use super::inventories::Inventories;
+use super::inventories::{self, Inventories};
 use super::signals::Signals;
 use super::sinks::{self, Reasons, Sinks};
 use super::{abreast, console, diagnostic, due, inputs, listing, passwords, prepare, prompts, retry, runtime};
@@ -168,7 +168,7 @@ impl<'a> Prepared<'a> {
         let search = inputs::search(connection, path, &text, extra);
         let mut playbook = inputs::playbook(&text, connection, &search);
         let asks = asks && playbook.faults.is_empty();
-        prompts::answer(&mut playbook, &search.extra, asks)?;
+        prompts::answer(&mut playbook, &search.extra, connection, asks)?;
         let (state, id) = prepare::new_run(output)?;
         let mut options = options(connection, part, path, search, &state, &id)?;
         options.verbosity = output.verbose;
@@ -179,8 +179,8 @@ impl<'a> Prepared<'a> {
         }
         let folder = options.playbook_dir();
         let inventory = match inventories {
-            Some(inventories) => inventories.of(connection, &folder)?,
-            None => inputs::inventory(connection, Some(&folder))?,
+            Some(inventories) => inventories.of(connection, &playbook, &folder)?,
+            None => inventories::read(connection, &playbook, Some(&folder))?,
         };
         let run = Run::prepare(playbook, inventory, options).map_err(|problems| diagnostic::refuse(&problems))?;
         diagnostic::warn(&run);
@@ -242,7 +242,6 @@ fn options(
     options.until = part.until.as_ref().map(|window| window.ends).or(of_day);
     options.limit.clone_from(&part.limit);
     options.strict = part.strict;
-    options.managed.clone_from(&connection.defaults.managed);
     options.gathering = connection.defaults.gathering.unwrap_or(Gathering::Implicit);
     options.tags = listing::tags(part, &connection.defaults);
     Ok(options)

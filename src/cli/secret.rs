@@ -30,10 +30,28 @@ const PASSWORDS: [&str; 7] = [
 /// # Errors
 /// When there is no terminal to ask on.
 pub(super) fn asked(prompt: &str) -> Result<SecretString, String> {
-    rpassword::prompt_password(prompt).map(SecretString::from).map_err(|error| {
-        let prompt = prompt.trim_end_matches([':', ' ']);
-        format!("cannot ask for the {prompt}: {error}; without a terminal, use --become-password-file or an SSH key")
-    })
+    rpassword::prompt_password(prompt).map(SecretString::from).map_err(|error| not_asked(prompt, &error))
+}
+
+/// Returns why a password could not be asked for.
+pub(super) fn not_asked(prompt: &str, error: &io::Error) -> String {
+    let prompt = prompt.trim_end_matches([':', ' ']);
+    format!("cannot ask for the {prompt}: {error}; without a terminal, use --become-password-file or an SSH key")
+}
+
+/// Asks for a password that an option asks for. Without a terminal, it is the next line of standard input, as in Ansible.
+///
+/// # Errors
+/// When there is neither a terminal nor such a line.
+pub(super) fn typed_or_piped(prompt: &str) -> io::Result<Zeroizing<String>> {
+    let Err(no_terminal) = File::open("/dev/tty") else {
+        return rpassword::prompt_password(prompt).map(Zeroizing::new);
+    };
+    let mut line = Zeroizing::new(String::new());
+    if io::stdin().read_line(&mut line)? == 0 {
+        return Err(no_terminal);
+    }
+    Ok(Zeroizing::new(line.trim_end_matches(['\r', '\n']).to_owned()))
 }
 
 /// Asks for a passphrase, a password or a code as `ssh` does: on the terminal, or through the program in `SSH_ASKPASS` (ssh(1), ENVIRONMENT).

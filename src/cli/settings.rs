@@ -1,62 +1,121 @@
-//! Ansible's settings, from `ansible.cfg` and the variables `ANSIBLE_…`: they also apply here, below the command line. A setting that changes what is
-//! done on hosts and that quorate does not support ends the run before any host is contacted.
+//! Ansible's settings, from `ansible.cfg` and the variables `ANSIBLE_…`: they also apply here, below the command line. A warning names those that
+//! quorate does not obey.
 
 mod found;
+mod inventories;
 mod known;
 #[cfg(test)]
 mod tests;
+mod values;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
+
+use indexmap::IndexMap;
 
 use self::found::Setting;
-use self::known::{BY_ANSIBLE, NOT_OBEYED, ONLY_AS, WITHOUT_EFFECT};
-use super::arguments::{Connection, forks};
-use super::defaults::VaultSettings;
+use self::known::{BOOLEANS, BY_ANSIBLE, FOR_OUTPUT, NOT_OBEYED, WITHOUT_EFFECT};
+use super::arguments::{Connection, MOST_FORKS, forks};
+use super::defaults::{Defaults, InventorySettings, VaultSettings};
 use super::exit::Exit;
 use super::{console, vault_passwords};
-use crate::engine::Gathering;
+use crate::engine::{Gathering, VarsRoot};
 use crate::inventory::connection::{SSH_ARGUMENTS, ssh_arguments};
 use crate::inventory::{truth, written_path};
-use crate::report::escaped_line;
+use crate::report::{Style, escaped_line};
 use crate::transport::SshArgumentText;
 
-/// Applies the settings to everything that the command line leaves open, and reads the vault passwords.
+const GATHERINGS: [(&str, Gathering); 3] =
+    [("implicit", Gathering::Implicit), ("explicit", Gathering::Explicit), ("smart", Gathering::Smart)];
+
+const VARS_ROOTS: [(&str, VarsRoot); 3] =
+    [("top", VarsRoot::Top), ("bottom", VarsRoot::Bottom), ("all", VarsRoot::All)];
+
+/// Applies the settings to everything that the command line leaves open, and reads the vault passwords. `connection.defaults` must say whether
+/// the command is strict.
 ///
 /// # Errors
-/// When the file cannot be read, or has a setting that quorate would not follow; when no vault password can be read that the command line names.
+/// When the file cannot be read, or has a value that Ansible refuses too; when no vault password can be read that the command line names.
 pub(super) fn apply(connection: &mut Connection) -> Result<(), Exit> {
-    let ignored = apply_all(&found::all()?, connection)?;
-    for (place, names) in ignored {
-        console::say(&format!("[WARNING]: {}", escaped_line(&format!("{place}: ignored: {}", names.join(", ")))));
+    let mut settings = found::all()?;
+    found::add(&mut settings, of_options(connection));
+    let remarks = apply_all(&settings, connection).map_err(|(setting, why)| setting.wrong(&why))?;
+    remarks.iter().for_each(|remark| console::say(&escaped_line(remark)));
+    if let Some(colour) = connection.defaults.colour {
+        Style::choose(colour);
     }
     vault_passwords::open(&mut connection.vault)
 }
 
-/// Names of settings that are not obeyed, by the place where they are set.
-type Ignored = Vec<(String, Vec<String>)>;
+/// Returns the options of the command line that take the place of a setting.
+fn of_options(connection: &Connection) -> Vec<Setting> {
+    let options = [
+        ("--connection", "transport", &connection.connection),
+        ("--become-method", "become_method", &connection.become_method),
+        ("--ssh-common-args", "ssh_common_args", &connection.ssh_common_args),
+        ("--ssh-extra-args", "ssh_extra_args", &connection.ssh_extra_args),
+    ];
+    options.iter().filter_map(|&(option, name, value)| Some(Setting::of_option(option, name, value.clone()?))).collect()
+}
 
-fn apply_all(settings: &[Setting], connection: &mut Connection) -> Result<Ignored, Exit> {
-    let mut ignored = Ignored::new();
+/// Applies settings; returns the lines to show, or the setting that is wrong and why.
+fn apply_all<'s>(settings: &'s [Setting], connection: &mut Connection) -> Result<Vec<String>, (&'s Setting, String)> {
+    let mut remarks = Vec::new();
+    let mut ignored: IndexMap<String, Vec<&str>> = IndexMap::new();
     for setting in settings {
-        let names = setting.apply(connection).map_err(|why| setting.wrong(&why))?;
-        if names.is_empty() {
-            continue;
+        if BOOLEANS.contains(&setting.name.as_str()) && truth(&setting.value).is_none() {
+            let fault = setting.fault("expected true or false");
+            if connection.defaults.is_strict {
+                return Err((setting, fault));
+            }
+            remarks
+                .push(format!("[WARNING]: {}: {fault}; like Ansible, quorate takes this for false", setting.origin()));
         }
-        let place = setting.file.as_ref().map_or_else(|| "environment".to_owned(), |path| path.display().to_string());
-        match ignored.iter_mut().find(|(known, _)| *known == place) {
-            Some((_, known)) => known.extend(names),
-            None => ignored.push((place, names)),
+        if !take(setting, connection).map_err(|why| (setting, why))?
+            && let Some(start) = remark_on(setting)
+        {
+            ignored.entry(format!("{start}: {}: ignored", setting.origin())).or_default().push(&setting.written);
         }
     }
-    ignored.iter_mut().for_each(|(_, names)| names.sort());
-    Ok(ignored)
+    remarks.extend(ignored.iter().map(|(start, names)| format!("{start}: {}", names.join(", "))));
+    complete(connection);
+    if connection.defaults.cache.in_files && connection.defaults.cache.folder.is_none() {
+        remarks.push("[WARNING]: facts are not cached: `fact_caching_connection` names no folder".to_owned());
+    }
+    Ok(remarks)
+}
+
+/// Returns the first word of the line that names a setting that is not obeyed; `None` if that makes no difference.
+fn remark_on(setting: &Setting) -> Option<&'static str> {
+    let key = setting.name.split(' ').next().unwrap_or_default();
+    let starts_with = |starts: &[&str]| starts.iter().any(|start| key.starts_with(start));
+    if starts_with(WITHOUT_EFFECT) || BY_ANSIBLE.contains(&key) || truth(&setting.value) == Some(false) {
+        return None;
+    }
+    if starts_with(FOR_OUTPUT) {
+        return Some("note");
+    }
+    // Variables with other names are the operator's own.
+    (setting.file.is_some() || NOT_OBEYED.contains(&key)).then_some("[WARNING]")
+}
+
+/// Decides what depends on several settings.
+fn complete(connection: &mut Connection) {
+    let defaults = &connection.defaults;
+    inventories::complete(&mut connection.inventories, defaults.is_strict);
+    connection.inventories.are_named = !connection.inventory.is_empty();
+    if connection.inventory.is_empty() {
+        connection.inventory.clone_from(&connection.inventories.sources);
+    }
+    let is_su = defaults.r#become.method.as_deref().is_some_and(|method| method.rsplit('.').next() == Some("su"));
+    let user = if is_su { &defaults.su_user } else { &defaults.sudo_user };
+    connection.become_user = connection.become_user.take().or_else(|| user.clone());
 }
 
 /// The settings for a command that contacts no hosts.
 #[derive(Default)]
 pub(super) struct Offline {
-    /// The inventories that are set.
-    pub(super) inventories: Vec<String>,
+    /// The settings for inventories.
+    pub(super) inventories: InventorySettings,
     /// The settings for vault passwords.
     pub(super) vault: VaultSettings,
 }
@@ -64,175 +123,161 @@ pub(super) struct Offline {
 /// Returns the settings for a command that contacts no hosts.
 ///
 /// # Errors
-/// When the file cannot be read.
+/// When the file cannot be read, or has a wrong value for inventories or vaults.
 pub(super) fn offline() -> Result<Offline, Exit> {
     let mut found = Offline::default();
     for setting in found::all()? {
-        if setting.name == "inventory" {
-            found.inventories = setting.inventories();
-        }
-        let taken = found.vault.take(&setting.name, &setting.value, setting.folder());
-        taken.map_err(|why| setting.wrong(&why))?;
+        inventories::take(&setting, &mut found.inventories).map_err(|why| setting.wrong(&why))?;
+        for_vault(&setting, &mut found.vault);
     }
+    inventories::complete(&mut found.inventories, false);
     Ok(found)
 }
 
-/// Returns the items of a list with commas.
-fn list(value: &str) -> Vec<String> {
-    value.split(',').map(str::trim).filter(|item| !item.is_empty()).map(str::to_owned).collect()
+/// Applies a setting; returns whether it is obeyed.
+fn take(setting: &Setting, connection: &mut Connection) -> Result<bool, String> {
+    Ok(for_vault(setting, &mut connection.vault.settings)
+        || inventories::take(setting, &mut connection.inventories)?
+        || for_logins(setting, connection)?
+        || for_plays(setting, &mut connection.defaults)?
+        || for_output(setting, &mut connection.defaults)?)
 }
 
-impl Setting {
-    /// Applies the setting; returns the names of what is not obeyed.
-    fn apply(&self, connection: &mut Connection) -> Result<Vec<String>, String> {
-        let text = || self.value.clone();
-        let path = || written_path(self.folder(), &self.value);
-        let defaults = &mut connection.defaults;
-        match self.name.as_str() {
-            "inventory" if connection.inventory.is_empty() => connection.inventory = self.inventories(),
-            "remote_user" => drop(connection.user.get_or_insert_with(text)),
-            "private_key_file" => drop(connection.private_key.get_or_insert_with(path)),
-            "remote_port" => drop(defaults.remote_port.get_or_insert(self.number()?)),
-            "timeout" => drop(connection.ssh_timeout.get_or_insert(self.number()?)),
-            "forks" => {
-                let number = forks(&self.value).map_err(|why: String| self.expected(&why))?;
-                connection.forks.get_or_insert(number);
-            }
-            "any_errors_fatal" => defaults.any_errors_fatal = self.truth()?,
-            "force_handlers" => defaults.force_handlers = self.truth()?,
-            "gathering" => defaults.gathering = Some(self.gathering()?),
-            "no_log" => defaults.no_log = self.truth()?,
-            // A template would be read as one of ours, and Ansible's own signs mean times and files.
-            "ansible_managed" if !self.value.contains(['{', '%']) => {
-                defaults.managed = Some(self.value.clone());
-            }
-            "strategy" => defaults.strategy = Some(text()),
-            "roles_path" => defaults.roles = self.folders(),
-            "collections_path" | "collections_paths" => defaults.collections = self.folders(),
-            "tags_run" => defaults.tags = list(&self.value),
-            "tags_skip" => defaults.skip_tags = list(&self.value),
-            "diff_always" => defaults.diff = self.truth()?,
-            "display_ok_hosts" => defaults.hides_ok = !self.truth()?,
-            "display_skipped_hosts" => defaults.hides_skipped = !self.truth()?,
-            "retry_files_enabled" => defaults.retry_files = self.truth()?,
-            "retry_files_save_path" => defaults.retry_folder = Some(path()),
-            "ask_pass" if connection.connection_password_file.is_none() => connection.ask_pass |= self.truth()?,
-            "connection_password_file" if !connection.ask_pass => {
-                connection.connection_password_file.get_or_insert_with(path);
-            }
-            "become" => connection.r#become |= self.truth()?,
-            "become_user" => drop(connection.become_user.get_or_insert_with(text)),
-            "become_ask_pass" if connection.become_password_file.is_none() => {
-                connection.ask_become_pass |= self.truth()?
-            }
-            "become_password_file" if !connection.ask_become_pass => {
-                connection.become_password_file.get_or_insert_with(path);
-            }
-            "hash_behaviour" if self.value == "merge" => defaults.merges_hashes = true,
-            "fact_caching" if self.value.ends_with("jsonfile") => defaults.cache.in_files = true,
-            "fact_caching_connection" => defaults.cache.folder = Some(path()),
-            "fact_caching_prefix" => defaults.cache.prefix = text(),
-            "fact_caching_timeout" => defaults.cache.seconds = Some(self.number()?),
-            "host_key_checking" => defaults.accepts_new_keys = !self.truth()?,
-            "error_on_missing_handler" => defaults.allows_missing_handlers = !self.truth()?,
-            "become_method" => defaults.r#become.method = Some(text()),
-            "become_exe" => {
-                defaults.r#become.sudo.exe = Some(text());
-                defaults.r#become.su.exe = Some(text());
-            }
-            "become_flags" => {
-                defaults.r#become.sudo.flags = Some(text());
-                defaults.r#become.su.flags = Some(text());
-            }
-            "inventory" | "become_ask_pass" | "become_password_file" | "ask_pass" | "connection_password_file" => {}
-            name if name.starts_with("ssh_") && name.ends_with("args") => return self.ssh_arguments(connection),
-            name => {
-                let obeyed = connection.vault.settings.take(name, &self.value, self.folder())? || self.judged()?;
-                // Variables with other names are the operator's own.
-                let is_theirs = self.file.is_none() && !NOT_OBEYED.contains(&name);
-                return Ok(if obeyed || is_theirs { Vec::new() } else { vec![self.written.clone()] });
-            }
+fn for_vault(setting: &Setting, vault: &mut VaultSettings) -> bool {
+    let text = Some(setting.value.clone());
+    match setting.name.as_str() {
+        "vault_password_file" => vault.password_file = Some(setting.path()),
+        "vault_identity_list" => vault.identities = setting.list(),
+        "vault_identity" => vault.default_identity = text,
+        "vault_encrypt_identity" => vault.encrypt_identity = text,
+        "vault_encrypt_salt" => vault.salt = text,
+        "vault_id_match" => vault.matching_ids = truth(&setting.value) != Some(false),
+        "ask_vault_pass" => vault.ask = setting.is_on(),
+        "editor" => vault.editor = text,
+        "pager" => vault.pager = text,
+        _ => return false,
+    }
+    true
+}
+
+fn for_logins(setting: &Setting, connection: &mut Connection) -> Result<bool, String> {
+    let text = Some(setting.value.clone());
+    let defaults = &mut connection.defaults;
+    match setting.name.as_str() {
+        "transport" => defaults.connection = text.filter(|name| !matches!(name.as_str(), "ssh" | "smart")),
+        "remote_user" => connection.user = connection.user.take().or(text),
+        "private_key_file" => drop(connection.private_key.get_or_insert_with(|| setting.path())),
+        "remote_port" => drop(defaults.remote_port.get_or_insert(setting.number()?)),
+        "timeout" => drop(connection.ssh_timeout.get_or_insert(setting.number()?)),
+        "forks" => {
+            let is_more = setting.number::<usize>().is_ok_and(|number| number > MOST_FORKS);
+            let number = if is_more { MOST_FORKS } else { forks(&setting.value).map_err(|why| setting.fault(&why))? };
+            connection.forks.get_or_insert(number);
         }
-        Ok(Vec::new())
+        "host_key_checking" => defaults.accepts_new_keys = !setting.is_on(),
+        "ssh_args" | "ssh_common_args" | "ssh_extra_args" => take_ssh_arguments(setting, connection)?,
+        "ask_pass" => connection.ask_pass |= setting.is_on() && connection.connection_password_file.is_none(),
+        "connection_password_file" if connection.ask_pass => {}
+        "connection_password_file" => drop(connection.connection_password_file.get_or_insert_with(|| setting.path())),
+        "become" => connection.r#become |= setting.is_on(),
+        "become_method" => defaults.r#become.method = text,
+        "become_ask_pass" => connection.ask_become_pass |= setting.is_on() && connection.become_password_file.is_none(),
+        "become_password_file" if connection.ask_become_pass => {}
+        "become_password_file" => drop(connection.become_password_file.get_or_insert_with(|| setting.path())),
+        "sudo.exe" => defaults.r#become.sudo.exe = text,
+        "sudo.flags" => defaults.r#become.sudo.flags = text,
+        "sudo.user" => defaults.sudo_user = text,
+        "su.exe" => defaults.r#become.su.exe = text,
+        "su.flags" => defaults.r#become.su.flags = text,
+        "su.user" => defaults.su_user = text,
+        _ => return Ok(false),
     }
+    Ok(true)
+}
 
-    fn judged(&self) -> Result<bool, String> {
-        let lower = self.value.to_ascii_lowercase();
-        match ONLY_AS.iter().find(|(known, _)| *known == self.name) {
-            Some((_, values)) if !values.contains(&self.value.as_str()) && !values.contains(&lower.as_str()) => {
-                Err(format!(
-                    "`{} = {}` changes what is done on hosts and is not supported; only `{}` is",
-                    self.name,
-                    self.value,
-                    values.first().copied().unwrap_or_default()
-                ))
-            }
-            Some(_) => Ok(true),
-            None => Ok(BY_ANSIBLE.contains(&self.name.as_str())
-                || WITHOUT_EFFECT.iter().any(|begin| self.name.starts_with(begin))),
+/// Applies options of ssh(1). Those that cannot be used are refused with the first host that needs them, or here if the command is strict.
+fn take_ssh_arguments(setting: &Setting, connection: &mut Connection) -> Result<(), String> {
+    let mut words = shlex::split(&setting.value).unwrap_or_default();
+    // The one option that names a file with settings instead of a setting.
+    let mut rest = setting.value.clone();
+    if let Some(at) = words.iter().position(|word| word == "-F").filter(|at| at + 1 < words.len()) {
+        let file: Vec<String> = words.drain(at..at + 2).collect();
+        let file = file.last().map(|file| written_path(Path::new(""), file));
+        connection.ssh_config = connection.ssh_config.take().or(file);
+        rest = shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default();
+    }
+    let defaults = &mut connection.defaults;
+    match ssh_arguments(&rest) {
+        Ok(said) => {
+            connection.user = connection.user.take().or(said.user);
+            defaults.remote_port = defaults.remote_port.or_else(|| said.port?.parse().ok());
+            connection.ssh_timeout =
+                connection.ssh_timeout.or_else(|| said.timeout?.parse().ok().filter(|seconds| *seconds > 0));
         }
+        Err(why) if defaults.is_strict => return Err(format!("{}: {why}", setting.written)),
+        Err(_) => {}
     }
+    let mut slots = SSH_ARGUMENTS.iter().zip(&mut defaults.ssh_arguments);
+    if let Some((_, slot)) = slots.find(|(variable, _)| variable.strip_prefix("ansible_") == Some(&setting.name)) {
+        *slot = Some(SshArgumentText { origin: setting.written.clone(), text: rest });
+    }
+    Ok(())
+}
 
-    /// Applies options of ssh(1), parsed like those of the inventory; returns those that ask to trust any host key.
-    fn ssh_arguments(&self, connection: &mut Connection) -> Result<Vec<String>, String> {
-        let wrong = |why: String| format!("{}: {why}", self.name);
-        let mut words = shlex::split(&self.value).ok_or_else(|| wrong("a quote is not closed".to_owned()))?;
-        // The one option that names a file with settings instead of a setting.
-        let mut rest = self.value.clone();
-        if let Some(at) = words.iter().position(|word| word == "-F").filter(|at| at + 1 < words.len()) {
-            let file: Vec<String> = words.drain(at..at + 2).collect();
-            let file = file.last().map(|file| written_path(Path::new(""), file));
-            connection.ssh_config = connection.ssh_config.take().or(file);
-            rest = shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default();
+fn for_plays(setting: &Setting, defaults: &mut Defaults) -> Result<bool, String> {
+    let text = Some(setting.value.clone());
+    match setting.name.as_str() {
+        "any_errors_fatal" => defaults.any_errors_fatal = setting.is_on(),
+        "force_handlers" => defaults.force_handlers = setting.is_on(),
+        "error_on_missing_handler" => defaults.allows_missing_handlers = !setting.is_on(),
+        "gathering" => defaults.gathering = Some(setting.choice(&GATHERINGS)?),
+        "no_log" => defaults.no_log = setting.is_on(),
+        "ansible_managed" => defaults.managed = text,
+        "strategy" => defaults.strategy = text,
+        "task_timeout" => defaults.task_timeout = setting.number()?,
+        "home" => defaults.home = Some(setting.path()),
+        "roles_path" => defaults.roles = values::folders(setting.folder(), &setting.value),
+        "collections_path" | "collections_paths" => {
+            defaults.collections = values::folders(setting.folder(), &setting.value);
         }
-        let said = ssh_arguments(&rest).map_err(wrong)?;
-        connection.user = connection.user.take().or(said.user);
-        let defaults = &mut connection.defaults;
-        defaults.remote_port = defaults.remote_port.or_else(|| said.port?.parse().ok());
-        connection.ssh_timeout =
-            connection.ssh_timeout.or_else(|| said.timeout?.parse().ok().filter(|seconds| *seconds > 0));
-        let mut settings = SSH_ARGUMENTS.iter().zip(&mut defaults.ssh_arguments);
-        if let Some((_, setting)) = settings.find(|(variable, _)| variable.strip_prefix("ansible_") == Some(&self.name))
-        {
-            *setting = Some(SshArgumentText { origin: self.written.clone(), text: rest });
-        }
-        Ok(Vec::new())
+        "private_role_vars" => defaults.private_role_vars = Some(setting.is_on()),
+        "invalid_task_attribute_failed" => defaults.ignores_unknown_keywords = !setting.is_on(),
+        "playbook_vars_root" => defaults.vars_root = setting.choice(&VARS_ROOTS)?,
+        "tags_run" => defaults.tags = setting.list(),
+        "tags_skip" => defaults.skip_tags = setting.list(),
+        "inject_facts_as_vars" => defaults.hides_facts = !setting.is_on(),
+        "fact_caching" => match setting.value.trim_start_matches("ansible.builtin.") {
+            "jsonfile" => defaults.cache.in_files = true,
+            other => return Ok(other == "memory"),
+        },
+        "fact_caching_connection" => defaults.cache.folder = Some(setting.path()),
+        "fact_caching_prefix" => defaults.cache.prefix = setting.value.clone(),
+        "fact_caching_timeout" => defaults.cache.seconds = Some(setting.number()?),
+        "executable" => defaults.variables.push(("ansible_shell_executable", setting.value.clone())),
+        "facts_modules" => defaults.variables.push(("ansible_facts_modules", setting.value.clone())),
+        "async_dir" => defaults.variables.push(("ansible_async_dir", setting.value.clone())),
+        "inject_invocation" => defaults.variables.push(("ansible_inject_invocation", setting.is_on().to_string())),
+        "module_name" => defaults.module = text,
+        "module_args" => defaults.module_arguments = text,
+        "poll_interval" => defaults.poll = Some(setting.number()?),
+        _ => return Ok(false),
     }
+    Ok(true)
+}
 
-    fn inventories(&self) -> Vec<String> {
-        // `h1,h2,` is a list of hosts.
-        if self.value.ends_with(',') {
-            return vec![self.value.clone()];
-        }
-        let path = |name: &str| written_path(self.folder(), name.trim()).to_string_lossy().into_owned();
-        self.value.split(',').map(path).collect()
+fn for_output(setting: &Setting, defaults: &mut Defaults) -> Result<bool, String> {
+    match setting.name.as_str() {
+        "diff_always" => defaults.diff = setting.is_on(),
+        "display_ok_hosts" => defaults.hides_ok = !setting.is_on(),
+        "display_skipped_hosts" => defaults.hides_skipped = !setting.is_on(),
+        "retry_files_enabled" => defaults.retry_files = setting.is_on(),
+        "retry_files_save_path" => defaults.retry_folder = Some(setting.path()),
+        "verbosity" => defaults.verbosity = setting.number()?,
+        "force_color" if setting.is_on() => defaults.colour = Some(true),
+        "nocolor" if setting.is_on() => drop(defaults.colour.get_or_insert(false)),
+        "force_color" | "nocolor" => {}
+        "stdout_callback" => return Ok(setting.value.ends_with("default")),
+        _ => return Ok(false),
     }
-
-    /// Returns the folders of a list with colons.
-    fn folders(&self) -> Vec<PathBuf> {
-        let paths = self.value.split(':').map(str::trim).filter(|path| !path.is_empty());
-        paths.map(|path| written_path(self.folder(), path)).collect()
-    }
-
-    fn expected(&self, what: &str) -> String {
-        format!("`{} = {}`: {what}", self.written, self.value)
-    }
-
-    fn number<T: std::str::FromStr>(&self) -> Result<T, String> {
-        self.value.parse().map_err(|_| self.expected("expected a number"))
-    }
-
-    fn gathering(&self) -> Result<Gathering, String> {
-        match self.value.to_ascii_lowercase().as_str() {
-            "implicit" => Ok(Gathering::Implicit),
-            "explicit" => Ok(Gathering::Explicit),
-            "smart" => Ok(Gathering::Smart),
-            _ => Err(self.expected("expected implicit, explicit or smart")),
-        }
-    }
-
-    /// Parses a boolean as Ansible does.
-    fn truth(&self) -> Result<bool, String> {
-        truth(&self.value).ok_or_else(|| self.expected("expected true or false"))
-    }
+    Ok(true)
 }

@@ -190,7 +190,7 @@ fn encrypt_string(arguments: &EncryptString) -> Result<Exit, Exit> {
 fn view(arguments: &View) -> Result<Exit, Exit> {
     let given = Given::new(&arguments.vault, false)?;
     for (_, text) in each(&arguments.files, |path, bytes| given.open(path, bytes).map(|(text, _)| text))? {
-        if !(stdout().is_terminal() && paged(&text)) {
+        if !(stdout().is_terminal() && paged(&text, &given.settings)) {
             match console::answer_bytes(&text) {
                 Exit::DONE => {}
                 exit => return Err(exit),
@@ -201,8 +201,8 @@ fn view(arguments: &View) -> Result<Exit, Exit> {
 }
 
 /// Shows a text in a pager, which leaves nothing on the terminal; returns whether there is one.
-fn paged(text: &[u8]) -> bool {
-    let pager = std::env::var("PAGER").ok().filter(|pager| !pager.trim().is_empty());
+fn paged(text: &[u8], settings: &VaultSettings) -> bool {
+    let pager = std::env::var("PAGER").ok().filter(|pager| !pager.trim().is_empty()).or_else(|| settings.pager.clone());
     let mut command = Command::new("sh");
     command.arg("-c").arg(pager.unwrap_or_else(|| "less".to_owned())).stdin(Stdio::piped());
     if std::env::var_os("LESS").is_none() {
@@ -222,7 +222,7 @@ fn edit(arguments: &Edit) -> Result<Exit, Exit> {
         files::writable(path).map_err(not_written)?;
         let bytes = files::read(path).map_err(wrong)?;
         let (before, opened_by) = given.open(path, &bytes).map_err(wrong)?;
-        let after = edited(path, &before).map_err(|error| unedited(path, error))?;
+        let after = edited(path, &before, given.settings.editor.as_deref()).map_err(|error| unedited(path, error))?;
         if after == before {
             console::say(&format!("{}: not changed", path.display()));
             continue;
@@ -265,7 +265,7 @@ fn create(arguments: &Create) -> Result<Exit, Exit> {
         std::fs::create_dir_all(folder).map_err(|error| not_written(format!("{}: {error}", folder.display())))?;
     }
     files::writable(path).map_err(not_written)?;
-    let text = edited(path, b"").map_err(|error| unedited(path, error))?;
+    let text = edited(path, b"", given.settings.editor.as_deref()).map_err(|error| unedited(path, error))?;
     let text = sealed(path, &text, key, key.id()).map_err(wrong)?;
     files::write(path, &text, false).map_err(not_written)?;
     Ok(Exit::DONE)

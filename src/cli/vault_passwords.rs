@@ -9,9 +9,9 @@ use std::process::{Command, Stdio};
 use zeroize::Zeroizing;
 
 use crate::cli::arguments::VaultPasswords;
-use crate::cli::console;
 use crate::cli::defaults::VaultSettings;
 use crate::cli::exit::Exit;
+use crate::cli::{console, secret};
 use crate::events::Fault;
 use crate::inventory::{DEFAULT_ID, Vault, VaultKey, VaultKeys, is_encrypted, written_path};
 use crate::report::escaped_line;
@@ -79,6 +79,10 @@ pub(super) fn origins(passwords: &VaultPasswords, settings: &VaultSettings) -> V
     let mut all: Vec<Origin> = identities.map(|text| Origin::parse(text)).collect();
     all.extend(files.map(|path| Origin::file(path)));
     all.extend((passwords.ask_vault_pass || settings.ask).then(Origin::terminal));
+    if let Some(id) = &settings.default_identity {
+        let unnamed = all.iter_mut().filter(|origin| origin.id.as_deref().is_none_or(|id| id == DEFAULT_ID));
+        unnamed.for_each(|origin| origin.id = Some(id.clone()));
+    }
     all
 }
 
@@ -101,7 +105,10 @@ fn read(origins: &[Origin], new: bool, matching_ids: bool) -> VaultKeys {
 
 /// Reads passwords that the operator has asked for: one at least must be there, and a warning names those that are not.
 pub(super) fn needed(origins: &[Origin], new: bool, settings: &VaultSettings) -> Result<VaultKeys, Exit> {
-    let keys = read(origins, new, settings.matching_ids);
+    let mut keys = read(origins, new, settings.matching_ids);
+    if let Some(salt) = &settings.salt {
+        keys.keys.iter_mut().for_each(|key| key.use_salt(salt.as_bytes()));
+    }
     if keys.keys.is_empty() {
         return Err(console::refuse(Fault::Input, &keys.faults.join("\n")));
     }
@@ -130,7 +137,7 @@ pub(super) fn open(passwords: &mut VaultPasswords) -> Result<(), Exit> {
 /// Asks for a password on the terminal, with Ansible's words, which other programs wait for. White space around it is removed, as by Ansible.
 fn typed(id: Option<&str>, new: bool) -> Result<Zeroizing<Vec<u8>>, String> {
     let ask = |prompt: &str| {
-        let answer = rpassword::prompt_password(prompt).map(Zeroizing::new);
+        let answer = secret::typed_or_piped(prompt);
         let answer = answer.map(|text| Zeroizing::new(text.trim_ascii().as_bytes().to_vec()));
         answer.map_err(|error| {
             format!("cannot ask for the vault password: {error}; without a terminal, use --vault-password-file")

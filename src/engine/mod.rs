@@ -18,9 +18,9 @@ use self::play::execute::execute;
 
 pub use live::context::Means;
 pub use live::locks::Operator;
-pub use run::extra_vars::{extra_vars, extra_vars_with};
+pub use run::extra_vars::{extra_vars, extra_vars_by, extra_vars_with};
 pub use run::interrupt::{Interrupt, StopRequest};
-pub use run::options::{BecomeProgram, BecomeSettings, FactCache, Gathering, Options};
+pub use run::options::{BecomeProgram, BecomeSettings, FactCache, Gathering, Options, VarsRoot};
 pub use run::prepared::{Planned, Run};
 pub use run::tags::Tags;
 pub use run::window::{window_end, window_of_day};

@@ -5,15 +5,18 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::VaultPasswords;
-use crate::cli::defaults::Defaults;
+use crate::cli::defaults::{Defaults, InventorySettings};
 use crate::cli::window::Window;
+
+/// The maximum number of parallel hosts, which keeps a typing error from opening more connections than the machine has files.
+pub(in crate::cli) const MOST_FORKS: usize = 1000;
 
 /// The hosts, and how to reach them.
 #[derive(Clone, Debug, Args)]
 pub(in crate::cli) struct Connection {
-    /// Inventory: a YAML or INI file, a folder of them, or a list of hosts ending in a comma; may be repeated (default: the inventory in
-    /// ansible.cfg).
-    #[arg(short, long, value_name = "INVENTORY")]
+    /// Inventory: a YAML, INI or TOML file, a script, a folder of them, or a list of hosts ending in a comma; may be repeated (default: the
+    /// inventory in ansible.cfg, or /etc/ansible/hosts).
+    #[arg(short, long, value_name = "INVENTORY", alias = "inventory-file")]
     pub(in crate::cli) inventory: Vec<String>,
     /// Variables: key=value, a JSON or YAML mapping, or @FILE; later ones win. Put passwords only in a FILE.
     #[arg(short, long = "extra-vars", value_name = "VARS")]
@@ -24,9 +27,15 @@ pub(in crate::cli) struct Connection {
     /// Log in as this user if the inventory names none.
     #[arg(short, long)]
     pub(in crate::cli) user: Option<String>,
-    /// Become another user on the hosts with sudo.
+    /// How to reach hosts if the inventory and the play do not say: ssh or local (default: ssh).
+    #[arg(short, long, value_name = "NAME")]
+    pub(in crate::cli) connection: Option<String>,
+    /// Become another user on the hosts.
     #[arg(short, long)]
     pub(in crate::cli) r#become: bool,
+    /// How to become another user: sudo or su (default: sudo). Does not imply --become.
+    #[arg(long, value_name = "METHOD")]
+    pub(in crate::cli) become_method: Option<String>,
     /// User to become (default: root). Does not imply --become.
     #[arg(long, value_name = "USER")]
     pub(in crate::cli) become_user: Option<String>,
@@ -58,6 +67,21 @@ pub(in crate::cli) struct Connection {
     /// Maximum number of seconds to connect and log in to each host or jump host.
     #[arg(short = 'T', long, value_name = "SECONDS", visible_alias = "timeout", value_parser = clap::value_parser!(u64).range(1..=3600))]
     pub(in crate::cli) ssh_timeout: Option<u64>,
+    /// Options of ssh, for hosts without `ansible_ssh_common_args`.
+    #[arg(long, value_name = "OPTIONS", allow_hyphen_values = true)]
+    pub(in crate::cli) ssh_common_args: Option<String>,
+    /// More options of ssh, for hosts without `ansible_ssh_extra_args`.
+    #[arg(long, value_name = "OPTIONS", allow_hyphen_values = true)]
+    pub(in crate::cli) ssh_extra_args: Option<String>,
+    /// Has no effect, since quorate does not call sftp; accepted because Ansible has it.
+    #[arg(long, value_name = "OPTIONS", allow_hyphen_values = true, hide = true)]
+    pub(in crate::cli) sftp_extra_args: Option<String>,
+    /// Has no effect, since quorate does not call scp; accepted because Ansible has it.
+    #[arg(long, value_name = "OPTIONS", allow_hyphen_values = true, hide = true)]
+    pub(in crate::cli) scp_extra_args: Option<String>,
+    /// More folders with modules for ansible-core, separated by colons; may be repeated.
+    #[arg(short = 'M', long, value_name = "FOLDERS", value_delimiter = ':')]
+    pub(in crate::cli) module_path: Vec<PathBuf>,
     /// Python that has ansible-core, for modules that are not built in (default: the one that `ansible-playbook` in the PATH uses).
     #[arg(long, value_name = "FILE", env = "QUORATE_ANSIBLE_PYTHON")]
     pub(in crate::cli) ansible_python: Option<PathBuf>,
@@ -66,6 +90,9 @@ pub(in crate::cli) struct Connection {
     /// The defaults from ansible.cfg.
     #[arg(skip)]
     pub(in crate::cli) defaults: Defaults,
+    /// The settings for inventories.
+    #[arg(skip)]
+    pub(in crate::cli) inventories: InventorySettings,
 }
 
 /// The login for an etcd cluster with authentication.
@@ -156,10 +183,10 @@ fn window_of_day(text: &str) -> Result<String, String> {
     crate::engine::window_of_day(text, &jiff::Zoned::now()).map(|_| text.to_owned())
 }
 
-/// Parses the number of parallel hosts. The limit of 1000 keeps a typing error from opening more connections than the machine has files.
+/// Parses the number of parallel hosts.
 pub(in crate::cli) fn forks(text: &str) -> Result<usize, String> {
     match text.parse() {
-        Ok(forks @ 1..=1000) => Ok(forks),
-        _ => Err("expected a number from 1 to 1000".to_owned()),
+        Ok(forks @ 1..=MOST_FORKS) => Ok(forks),
+        _ => Err(format!("expected a number from 1 to {MOST_FORKS}")),
     }
 }

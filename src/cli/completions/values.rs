@@ -86,12 +86,13 @@ fn hosts(given: &Given, word: &str) -> Vec<CompletionCandidate> {
     if word.starts_with('@') {
         return files_after_at(word);
     }
+    let found = settings::offline().unwrap_or_default().inventories;
     let sources = match given.inventories.as_slice() {
-        [] => settings::offline().unwrap_or_default().inventories.into_iter().map(PathBuf::from).collect(),
+        [] => found.sources.iter().map(PathBuf::from).collect(),
         named => named.to_vec(),
     };
     let (before, term) = word.split_at(word.rfind([':', ',', '&', '!']).map_or(0, |at| at + 1));
-    let names = Inventory::written_names(&sources);
+    let names = Inventory::written_names(&sources, &found.rules);
     names.iter().filter_map(|name| Some(fitting(term, name, "")?.add_prefix(before))).collect()
 }
 

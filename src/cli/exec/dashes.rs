@@ -10,6 +10,27 @@ use crate::cli::words::OptionWord;
 /// The options that cannot be used together with a command, so that `uname -a` and `free -m` have only one meaning.
 const NOT_WITH_A_COMMAND: [&str; 2] = ["module", "arguments"];
 
+/// The options that are quorate's only before the command, so that `ls -l` and `ps -o pid` need no `--`.
+const ONLY_BEFORE_A_COMMAND: [&str; 17] = [
+    "background",
+    "become_method",
+    "connection",
+    "diff",
+    "flush_cache",
+    "limit",
+    "list_hosts",
+    "module_path",
+    "one_line",
+    "playbook_dir",
+    "poll",
+    "scp_extra_args",
+    "sftp_extra_args",
+    "ssh_common_args",
+    "ssh_extra_args",
+    "task_timeout",
+    "tree",
+];
+
 /// The number of words in `quorate exec`.
 const START: usize = 2;
 
@@ -26,6 +47,8 @@ pub(in crate::cli) fn inserted(mut line: Vec<OsString>) -> Result<Vec<OsString>,
     let words: Vec<String> = line.iter().skip(START).map(|word| word.to_string_lossy().into_owned()).collect();
     let Some(start) = start_of_command(&exec, &words) else { return Ok(line) };
     let (own, command) = words.split_at(start);
+    let anywhere = exec.get_arguments().filter(|option| !ONLY_BEFORE_A_COMMAND.contains(&option.get_id().as_str()));
+    let exec = Command::new("exec").args(anywhere.cloned());
     match command.iter().find(|word| is_ambiguous(&exec, word)) {
         Some(word) => Err(ambiguity(&exec, own, command, word)),
         None => {
@@ -53,7 +76,7 @@ fn start_of_command(exec: &Command, words: &[String]) -> Option<usize> {
 }
 
 fn is_ambiguous(exec: &Command, word: &str) -> bool {
-    // `exec` has no `--limit`, but a command must not run on more hosts than the operator meant.
+    // A command must not run on more hosts than the operator meant.
     word == "--" || word.split('=').next() == Some("--limit") || own_option(exec, word).is_some()
 }
 
@@ -67,7 +90,7 @@ fn ambiguity(exec: &Command, own: &[String], command: &[String], word: &str) -> 
     let for_quorate = match (own_option(exec, word), word) {
         (Some(_), _) => with_options_first(exec, own, command),
         (None, "--") => "write the hosts as one pattern, such as `web,db`, and the whole command after `--`".to_owned(),
-        (None, _) => "limit the hosts in the pattern, such as `'etcd:&n1'`".to_owned(),
+        (None, _) => "put `--limit` before the command".to_owned(),
     };
     format!(
         "`{word}` may be meant for quorate or for `{program}`; nothing was run\n  \
@@ -115,6 +138,7 @@ mod tests {
             "exec all -- uname -a",
             "exec all -- free -m",
             "exec all -- ls -la /tmp",
+            "exec all -l n1 -o -- ps -o pid -c",
             "exec all -- systemctl status etcd --no-pager",
             "exec all -i inv -- uptime",
             "exec -bi inv all -vv -- uptime -p",

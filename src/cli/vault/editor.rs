@@ -23,14 +23,15 @@ pub(super) enum EditError {
 }
 
 /// Shows the text in the editor, and returns what the operator has made of it. The copy has the file's name, by which editors know its type.
-pub(super) fn edited(file: &Path, text: &[u8]) -> Result<Zeroizing<Vec<u8>>, EditError> {
+/// `set` is the editor of Ansible's settings, over which `$EDITOR` takes precedence.
+pub(super) fn edited(file: &Path, text: &[u8], set: Option<&str>) -> Result<Zeroizing<Vec<u8>>, EditError> {
     let failed =
         |error: io::Error| EditError::Failed(format!("cannot make the decrypted copy for the editor: {error}"));
     let folder = private_folder().map_err(failed)?;
     let copy = folder.path().join(file.file_name().unwrap_or("vault".as_ref()));
     let new = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&copy);
     new.and_then(|mut file| file.write_all(text)).map_err(failed)?;
-    run(&copy)?;
+    run(&copy, set)?;
     let mut bytes = Zeroizing::new(Vec::new());
     File::open(&copy).and_then(|mut file| file.read_to_end(&mut bytes)).map_err(failed)?;
     Ok(bytes)
@@ -53,9 +54,9 @@ fn is_in_memory(folder: &Path) -> bool {
 }
 
 /// Runs the editor on the file until it ends.
-fn run(copy: &Path) -> Result<(), EditError> {
+fn run(copy: &Path, set: Option<&str>) -> Result<(), EditError> {
     let editor = std::env::var("EDITOR").ok().filter(|editor| !editor.trim().is_empty());
-    let editor = editor.unwrap_or_else(|| "vi".to_owned());
+    let editor = editor.unwrap_or_else(|| set.unwrap_or("vi").to_owned());
     let failed = |why: String| EditError::Failed(format!("the editor `{editor}` {why}; set EDITOR to another one"));
     let words = shlex::split(&editor).unwrap_or_default();
     let Some((program, arguments)) = words.split_first() else {

@@ -13,15 +13,12 @@ fn given(words: &[&str]) -> VaultPasswords {
 
 #[test]
 fn passwords_are_tried_in_the_order_of_ansible() {
-    let mut settings = VaultSettings::default();
-    let folder = Path::new("/plays");
-    for (name, value) in
-        [("vault_identity_list", "a@one, prompt"), ("vault_password_file", "last"), ("ask_vault_pass", "yes")]
-    {
-        assert_eq!(settings.take(name, value, folder), Ok(true), "{name}");
-    }
-    assert_eq!(settings.take("vault_stuff", "x", folder), Ok(false));
-    assert!(settings.take("vault_id_match", "maybe", folder).unwrap_err().contains("expected true or false"));
+    let settings = VaultSettings {
+        identities: vec!["a@one".to_owned(), "prompt".to_owned()],
+        password_file: Some("/plays/last".into()),
+        ask: true,
+        ..VaultSettings::default()
+    };
     let given = given(&["--vault-id", "b@prompt_ask_vault_pass", "--vault-pass-file", "two", "--vault-id", "@three"]);
     let file = |id: Option<&str>, path: &str| Origin { id: id.map(str::to_owned), kind: OriginKind::File(path.into()) };
     let prompt = |id: Option<&str>, with_id| Origin { id: id.map(str::to_owned), kind: OriginKind::Prompt { with_id } };

@@ -104,12 +104,16 @@ pub struct Options {
     pub host_key_checking: bool,
     /// `--strict`: whether findings that need not stop the run refuse it all the same.
     pub strict: bool,
-    /// `strategy`, as it was written, for plays without that keyword.
-    pub strategy: Option<String>,
     /// `error_on_missing_handler`: whether a task fails if it notifies a handler that does not exist.
     pub error_on_missing_handler: bool,
-    /// `any_errors_fatal`, for plays without that keyword.
-    pub any_errors_fatal: bool,
+    /// `inject_facts_as_vars`: whether each fact is also a variable of its own.
+    pub injects_facts: bool,
+    /// Settings that Ansible also takes as variables, such as `ansible_shell_executable`. Any variable takes precedence.
+    pub settings: Vec<Entry>,
+    /// `--playbook-dir`, for a command without a playbook file.
+    pub playbook_folder: Option<PathBuf>,
+    /// `playbook_vars_root`.
+    pub vars_root: VarsRoot,
 }
 
 impl Options {
@@ -163,9 +167,11 @@ impl Options {
             become_settings: BecomeSettings::default(),
             host_key_checking: true,
             strict: false,
-            strategy: None,
             error_on_missing_handler: true,
-            any_errors_fatal: false,
+            injects_facts: true,
+            settings: Vec::new(),
+            playbook_folder: None,
+            vars_root: VarsRoot::default(),
         }
     }
 
@@ -177,7 +183,7 @@ impl Options {
     /// Returns the playbook's folder; `.` if its path names none.
     #[must_use]
     pub fn playbook_dir(&self) -> PathBuf {
-        match self.playbook.parent() {
+        match self.playbook_folder.as_deref().or(self.playbook.parent()) {
             Some(parent) if !parent.as_os_str().is_empty() => parent.to_path_buf(),
             _ => PathBuf::from("."),
         }
@@ -194,6 +200,18 @@ pub enum Gathering {
     Explicit,
     /// All, except rolling plays, but only for hosts about which there are no facts yet. This goes for plays with `gather_facts: true` too.
     Smart,
+}
+
+/// Whose `group_vars` and `host_vars` the play of an imported playbook sees.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum VarsRoot {
+    /// Those beside the playbook that contains the play.
+    #[default]
+    Top,
+    /// Those in the folder of the task's role or file.
+    Bottom,
+    /// Those in all folders in which the task looks for files.
+    All,
 }
 
 /// A folder with one JSON file of facts for each host.

@@ -397,7 +397,8 @@ impl Scope for HostScope<'_> {
         {
             return Some(self.written(node));
         }
-        if let Some(fact) = self.store.fact(self.host, name).filter(|_| self.with_facts) {
+        let may_be_fact = self.run.options.injects_facts || matches!(name, FACTS | "ansible_local");
+        if let Some(fact) = self.store.fact(self.host, name).filter(|_| self.with_facts && may_be_fact) {
             return Some(Variable::Ready(fact));
         }
         if name == INTERPRETER && self.run.inventory().is_implicit(self.host) {
@@ -407,6 +408,9 @@ impl Scope for HostScope<'_> {
             return Some(self.written(node));
         }
         if let Some(node) = self.of_roles(name, |role| &role.defaults, |role| &role.defaults) {
+            return Some(self.written(node));
+        }
+        if let Some(node) = last(&self.run.options.settings, name) {
             return Some(self.written(node));
         }
         if name == MANAGED {

@@ -293,6 +293,11 @@ class Helper:
         self._add(request["playbook_dir"])
         return {"ansible": ANSIBLE_VERSION, "python": sys.version.split()[0]}
 
+    def add_modules(self, request: Json) -> None:
+        """Look for modules in more folders."""
+        for folder in request["folders"]:
+            plugins.module_loader.add_directory(os.path.expanduser(folder))
+
     def learn(self, request: Json) -> None:
         """Add the plugins in the folders of roles."""
         for folder in request["folders"]:

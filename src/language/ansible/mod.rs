@@ -143,6 +143,8 @@ struct Installed {
     playbook_python: OnceLock<PathBuf>,
     /// The folder of the playbook.
     playbook: PathBuf,
+    /// More folders with modules.
+    modules: OnceLock<Vec<String>>,
     helper: Mutex<Option<Result<Arc<Helper>, String>>>,
     found: Mutex<Names>,
     roles: Mutex<Roles>,
@@ -171,10 +173,20 @@ impl Ansible {
             python,
             playbook_python: OnceLock::new(),
             playbook: playbook.to_path_buf(),
+            modules: OnceLock::new(),
             helper,
             found,
             roles,
         })))
+    }
+
+    /// Also looks for modules in these folders, as `--module-path` asks.
+    #[must_use]
+    pub fn with_modules(self, folders: &[PathBuf]) -> Self {
+        if let Some(installed) = &self.0 {
+            installed.modules.get_or_init(|| texts(&folders.iter().map(PathBuf::as_path).collect::<Vec<_>>()));
+        }
+        self
     }
 
     /// Whether an ansible-core may be asked. It need not be installed.
@@ -311,12 +323,21 @@ impl Ansible {
     /// # Errors
     /// Why there is no ansible-core that could be asked, or what it said.
     pub fn inventory(&self, sources: &[PathBuf]) -> Result<(String, String), String> {
+        self.inventory_with(sources, &[])
+    }
+
+    /// Works like [`Ansible::inventory`], with more options of `ansible-inventory`.
+    ///
+    /// # Errors
+    /// Those of [`Ansible::inventory`].
+    pub fn inventory_with(&self, sources: &[PathBuf], options: &[String]) -> Result<(String, String), String> {
         let Some(installed) = &self.0 else { return Err("no ansible-core is used here".to_owned()) };
         let python = python::found(installed.python.as_deref())?;
         let sources = sources.iter().map(|source| format!("--inventory={}", source.display()));
         let ran = std::process::Command::new(&python)
             .args(["-W", "ignore", "-m", "ansible", "inventory", "--list", "--export"])
             .args(sources)
+            .args(options)
             .env("ANSIBLE_NOCOLOR", "1")
             .stdin(std::process::Stdio::null())
             .output()
@@ -376,11 +397,18 @@ impl Installed {
         if let Some(known) = helper.as_ref().filter(|known| known.as_ref().map_or(true, |helper| helper.is_alive())) {
             return known.clone();
         }
-        let new = python::found(self.python.as_deref())
-            .and_then(|python| Helper::start(&python, &self.playbook))
-            .map(Arc::new);
+        let new = self.start().map(Arc::new);
         self.roles.lock().known = 0;
         helper.insert(new).clone()
+    }
+
+    fn start(&self) -> Result<Helper, String> {
+        let helper = Helper::start(&python::found(self.python.as_deref())?, &self.playbook)?;
+        if let Some(folders) = self.modules.get().filter(|folders| !folders.is_empty()) {
+            let request = json!({ "op": "add_modules", "folders": folders });
+            helper.ask(fields(request)).map_err(|trouble| trouble.to_string())?;
+        }
+        Ok(helper)
     }
 }
 

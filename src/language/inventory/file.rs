@@ -1,4 +1,4 @@
-//! Input files, which are only read if no other user can write to them, and only up to a maximum size.
+//! Input files, which other users should not be able to change, and which are only read up to a maximum size.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -7,10 +7,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::encoding::text_of;
+use super::hosts::Warning;
+use super::rules::Rules;
 use super::{Place, Problem, Source};
 
 /// The maximum size of an inventory or variables file: 10 000 hosts with 20 variables each take about 5 MiB.
 const MOST_BYTES: u64 = 16 * 1024 * 1024;
+
+/// The start of each message about a file that every user can change.
+const EVERY_USER: &str = "every user on this machine";
 
 /// Why an inventory can't be used.
 ///
@@ -45,6 +50,12 @@ impl InventoryError {
         Self::File { path: path.to_path_buf(), message: message.into(), help: Some(help.into()) }
     }
 
+    /// Reports a source that does not exist.
+    #[must_use]
+    pub fn missing(source: &Path) -> Self {
+        Self::file(source, "no such inventory file or folder", "a host list needs a comma, even for one host: `-i h1,`")
+    }
+
     pub(super) fn read(path: &Path) -> impl FnOnce(std::io::Error) -> Self {
         let path = path.to_path_buf();
         move |source| Self::Read { path, source }
@@ -57,44 +68,57 @@ impl From<Problem> for InventoryError {
     }
 }
 
-/// The text of a file, and whether the file is executable.
-pub(super) struct Input {
-    /// The text as it is in the file, which may be encrypted, without a byte order mark.
-    pub source: Arc<Source>,
-    /// Whether the file has an executable bit.
-    pub executable: bool,
-}
-
-/// Reads one file.
+/// Reads one file: its text as it is, which may be encrypted, without a byte order mark.
 ///
 /// # Errors
-/// A file that is not a plain file, that other users can write to, that is larger than 16 MiB, or that is not UTF-8. In comment
-/// lines of an INI file (`comments_may_be_odd`), bytes that are not UTF-8 are accepted, as in Ansible.
-pub(super) fn read(path: &Path, comments_may_be_odd: bool) -> Result<Input, InventoryError> {
+/// A file that is not a plain file, that is larger than 16 MiB, or that is not UTF-8. In comment lines of an INI file (`comments_may_be_odd`),
+/// bytes that are not UTF-8 are accepted, as in Ansible. Unless the rules are lenient, a file that other users can write to.
+pub(super) fn read(
+    path: &Path,
+    comments_may_be_odd: bool,
+    rules: &Rules,
+    warnings: &mut Vec<Warning>,
+) -> Result<Arc<Source>, InventoryError> {
     let file = open(path)?;
     let about = file.metadata().map_err(InventoryError::read(path))?;
-    if !about.is_file() {
-        return Err(InventoryError::file(
-            path,
-            "not a plain file",
-            "give a file, a folder or a host list such as `h1,h2,`",
-        ));
+    match refuse_writable_by_others(path, about.permissions().mode()) {
+        Ok(()) => {}
+        Err(error) if !rules.is_lenient => return Err(error),
+        // If one file is open to all, most are.
+        Err(_) if warnings.iter().any(|known| known.message.contains(EVERY_USER)) => {}
+        Err(error) => warnings.push(Warning { message: error.to_string(), place: None }),
     }
-    refuse_writable_by_others(path, about.permissions().mode())?;
     let mut bytes = Vec::new();
     file.take(MOST_BYTES + 1).read_to_end(&mut bytes).map_err(InventoryError::read(path))?;
     if bytes.len() as u64 > MOST_BYTES {
         let message = format!("larger than {} MiB", MOST_BYTES >> 20);
         return Err(InventoryError::file(path, message, "split it into several files in one folder"));
     }
-    let text = text_from(path, bytes, comments_may_be_odd)?;
-    Ok(Input { source: Source::new(path, text), executable: about.permissions().mode() & 0o111 != 0 })
+    Ok(Source::new(path, text_from(path, bytes, comments_may_be_odd)?))
 }
 
-/// Opens a file; refuses a named pipe instead of waiting for its writer.
+/// Returns whether a file is a script or a compiled program that may be run.
+///
+/// # Errors
+/// The file can't be read, or is a program that other users can change.
+pub(super) fn is_program(path: &Path) -> Result<bool, InventoryError> {
+    let about = std::fs::metadata(path).map_err(InventoryError::read(path))?;
+    let mode = about.permissions().mode();
+    if !about.is_file() || mode & 0o111 == 0 {
+        return Ok(false);
+    }
+    let mut start = Vec::new();
+    open(path)?.take(4).read_to_end(&mut start).map_err(InventoryError::read(path))?;
+    if !start.starts_with(b"#!") && start != b"\x7fELF" {
+        return Ok(false);
+    }
+    refuse_writable_by_others(path, mode).map(|()| true)
+}
+
+/// Opens a file, or a pipe that this process was given. A named pipe is refused, since it may never get a writer.
 fn open(path: &Path) -> Result<File, InventoryError> {
     let about = std::fs::metadata(path).map_err(InventoryError::read(path))?;
-    if about.is_file() {
+    if about.is_file() || ["/dev/stdin", "/dev/fd", "/proc/self/fd"].iter().any(|given| path.starts_with(given)) {
         return File::open(path).map_err(InventoryError::read(path));
     }
     Err(InventoryError::file(path, "not a plain file", "give a file, a folder or a host list such as `h1,h2,`"))
@@ -108,7 +132,7 @@ fn refuse_writable_by_others(path: &Path, mode: u32) -> Result<(), InventoryErro
     const STICKY: u32 = 0o1000;
     if mode & OTHERS_WRITE != 0 {
         let help = format!("run `chmod o-w {}`", path.display());
-        return Err(InventoryError::file(path, "every user on this machine can write to this file", help));
+        return Err(InventoryError::file(path, format!("{EVERY_USER} can write to this file"), help));
     }
     let folder = match path.parent() {
         Some(folder) if !folder.as_os_str().is_empty() => folder,
@@ -118,7 +142,7 @@ fn refuse_writable_by_others(path: &Path, mode: u32) -> Result<(), InventoryErro
     // In a sticky folder such as /tmp, users can't replace each other's files.
     if mode & OTHERS_WRITE != 0 && mode & STICKY == 0 {
         let help = format!("run `chmod o-w {}`", folder.display());
-        return Err(InventoryError::file(path, "every user on this machine can replace files in its folder", help));
+        return Err(InventoryError::file(path, format!("{EVERY_USER} can replace files in its folder"), help));
     }
     Ok(())
 }
@@ -145,7 +169,9 @@ fn text_from(path: &Path, bytes: Vec<u8>, comments_may_be_odd: bool) -> Result<S
 }
 
 /// Returns whether a source is a host list and not a path.
-pub(super) fn is_host_list(source: &Path) -> bool {
+#[doc(hidden)]
+#[must_use]
+pub fn is_host_list(source: &Path) -> bool {
     source.to_string_lossy().contains(',') && !source.exists()
 }
 

@@ -8,7 +8,16 @@ use super::scalar::resolve;
 use super::{Entry, Node, NodeValue, Problem, names, nearest};
 
 /// The keys that a group may have.
-const SECTIONS: [&str; 3] = ["hosts", "children", "vars"];
+pub(super) const SECTIONS: [&str; 3] = ["hosts", "children", "vars"];
+
+/// Which types the keys of a file can have.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Keys {
+    /// As in YAML, where `1:` is a number.
+    Typed,
+    /// As in TOML.
+    Text,
+}
 
 /// Reads the groups at the top of a file into the inventory.
 ///
@@ -21,27 +30,28 @@ pub(super) fn read_into(
     inventory: &mut Inventory,
     root: &Node,
     file: &Path,
+    keys: Keys,
     warnings: &mut Vec<Warning>,
 ) -> Result<(), Problem> {
-    let Some(entries) = root.as_mapping() else {
-        return Err(Problem::new(
-            &root.place,
-            format!("an inventory must be a mapping of groups, found {}", kind(root)),
-        ));
-    };
-    let mut reader = GroupsReader { inventory, file, warnings };
-    entries.iter().try_for_each(|entry| reader.group(entry))
+    let mut reader = GroupsReader { inventory, file, keys, warnings };
+    root.as_mapping().into_iter().flatten().try_for_each(|entry| reader.group(entry))
+}
+
+/// Reports a file that is not a mapping.
+pub(super) fn not_groups(root: &Node) -> Problem {
+    Problem::new(&root.place, format!("an inventory must be a mapping of groups, found {}", kind(root)))
 }
 
 struct GroupsReader<'i> {
     inventory: &'i mut Inventory,
     file: &'i Path,
+    keys: Keys,
     warnings: &'i mut Vec<Warning>,
 }
 
 impl GroupsReader<'_> {
     fn group(&mut self, entry: &Entry) -> Result<(), Problem> {
-        let name = text_key(entry, "group")?;
+        let name = text_key(entry, self.keys, "group")?;
         let sections = match &entry.value.value {
             NodeValue::Null => &[],
             NodeValue::Mapping(sections) => sections.as_slice(),
@@ -83,10 +93,12 @@ impl GroupsReader<'_> {
     fn hosts(&mut self, group: &str, section: &Entry) -> Result<(), Problem> {
         for entry in members(section)?.iter() {
             let place = &entry.key_place;
-            let hosts = hosts_from(text_key(entry, "host")?, place)?;
+            let hosts = hosts_from(text_key(entry, self.keys, "host")?, place)?;
             hosts.warn_if_empty(place, self.warnings);
             let vars = match &entry.value.value {
                 NodeValue::Null => &[],
+                NodeValue::String(text, _) if text.is_empty() => &[],
+                NodeValue::Sequence(items) if items.is_empty() => &[],
                 NodeValue::Mapping(vars) => vars.as_slice(),
                 _ => {
                     let message = format!(
@@ -142,9 +154,9 @@ fn members(section: &Entry) -> Result<std::borrow::Cow<'_, [Entry]>, Problem> {
 }
 
 /// Returns the name in a key, which must be text for Ansible: `1:` is a number, `"1":` is a name.
-fn text_key<'e>(entry: &'e Entry, what: &str) -> Result<&'e str, Problem> {
+fn text_key<'e>(entry: &'e Entry, keys: Keys, what: &str) -> Result<&'e str, Problem> {
     let written = entry.key_place.source.text.get(entry.key_place.start..entry.key_place.end).unwrap_or_default();
-    if written == entry.key && !matches!(resolve(&entry.key), NodeValue::String(..)) {
+    if keys == Keys::Typed && written == entry.key && !matches!(resolve(&entry.key), NodeValue::String(..)) {
         let message = format!("the {what} `{}` must be text", entry.key);
         return Err(Problem::new(&entry.key_place, message).help(format!("put it in quotes: \"{}\"", entry.key)));
     }

@@ -5,6 +5,7 @@ pub(super) mod load;
 pub(super) mod pattern;
 mod precedence;
 
+use std::borrow::Cow;
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -12,7 +13,9 @@ use std::sync::Arc;
 use indexmap::{IndexMap, IndexSet};
 
 use super::range::MOST_HOSTS;
-use super::{Node, NodeValue, Place, Problem, Vault, names};
+use super::rules::{GroupNames, Rules};
+use super::{Node, NodeValue, Place, Problem, Vault, merging, names};
+use crate::ansible::Ansible;
 
 /// The variables of one host or group at one precedence level, in the order of the source.
 pub type Vars = IndexMap<String, Node>;
@@ -29,6 +32,13 @@ pub struct Warning {
     pub place: Option<Place>,
 }
 
+impl From<Problem> for Warning {
+    fn from(problem: Problem) -> Self {
+        let help = problem.help.map(|help| format!("; {help}")).unwrap_or_default();
+        Self { message: format!("{}{help}", problem.message), place: Some(problem.place) }
+    }
+}
+
 /// The hosts and groups of an inventory with their variables, in the order in which they are first mentioned.
 #[derive(Clone, Debug)]
 pub struct Inventory {
@@ -36,6 +46,8 @@ pub struct Inventory {
     pub(super) groups: IndexMap<String, Group>,
     /// Where `group_vars` and `host_vars` of hosts and groups are that are added later.
     pub(super) surroundings: Surroundings,
+    /// Warnings about names, until the loader takes them.
+    pub(super) doubts: Vec<Warning>,
 }
 
 /// One host.
@@ -73,8 +85,8 @@ pub(super) struct Group {
 pub(super) struct VarsFiles {
     /// Beside the inventory: one for each source's directory, in the order of the sources.
     pub inventory: Vec<Vars>,
-    /// Beside the playbook.
-    pub playbook: Vars,
+    /// Beside the playbook: one for each folder.
+    pub playbook: Vec<Vars>,
     /// The encrypted files that no password opens; their variables are missing.
     pub locked: Vec<Problem>,
 }
@@ -84,7 +96,7 @@ impl VarsFiles {
     pub(super) fn add(&mut self, vars: Vars, locked: Vec<Problem>, of_playbook: bool) {
         self.locked.extend(locked);
         if of_playbook {
-            self.playbook = vars;
+            self.playbook.push(vars);
         } else {
             self.inventory.push(vars);
         }
@@ -105,15 +117,17 @@ impl Group {
     }
 }
 
-/// Where `group_vars` and `host_vars` are.
+/// What an inventory was read from, and how.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Surroundings {
     /// The sources of the inventory.
     pub(super) sources: Vec<PathBuf>,
-    /// The folder of the playbook.
-    pub(super) playbook: Option<PathBuf>,
+    /// The folders of the playbook, lowest precedence first.
+    pub(super) playbook: Vec<PathBuf>,
     /// The passwords for encrypted files.
     pub(super) vault: Vault,
+    pub(super) ansible: Ansible,
+    pub(super) rules: Arc<Rules>,
 }
 
 impl Inventory {
@@ -126,9 +140,25 @@ impl Inventory {
     }
 
     /// Creates an inventory with the groups `all` and `ungrouped`, and no hosts.
-    pub(super) fn new() -> Self {
+    pub(super) fn new(surroundings: Surroundings) -> Self {
         let groups = IndexMap::from([("all".to_owned(), Group::new()), ("ungrouped".to_owned(), Group::new())]);
-        Self { hosts: IndexMap::new(), groups, surroundings: Surroundings::default() }
+        Self { hosts: IndexMap::new(), groups, surroundings, doubts: Vec::new() }
+    }
+
+    /// Returns the rules by which the inventory was read.
+    #[must_use]
+    pub fn rules(&self) -> &Rules {
+        &self.surroundings.rules
+    }
+
+    /// Returns the name that a group gets in this inventory, by `force_valid_group_names`.
+    #[must_use]
+    pub fn group_name<'n>(&self, written: &'n str) -> Cow<'n, str> {
+        if matches!(self.rules().group_names, GroupNames::Warn | GroupNames::Keep) {
+            return written.into();
+        }
+        let is_valid = |at: usize, c: char| c.is_alphanumeric() && !(at == 0 && c.is_numeric());
+        written.char_indices().map(|(at, c)| if is_valid(at, c) { c } else { '_' }).collect()
     }
 
     /// Returns the names of all hosts, in the order in which they are first mentioned.
@@ -155,10 +185,15 @@ impl Inventory {
 
     /// Creates a group, unless it exists.
     pub(super) fn add_group(&mut self, name: &str, place: &Place) -> Result<&mut Group, Problem> {
-        if let Some(fault) = names::group_fault(name) {
+        let valid = self.group_name(name);
+        if let Some(fault) = names::group_fault(&valid) {
             return Err(Problem::new(place, fault));
         }
-        Ok(self.groups.entry(name.to_owned()).or_insert_with(Group::new))
+        if valid != name && self.rules().group_names == GroupNames::Replace && !self.groups.contains_key(&*valid) {
+            let message = format!("the group `{}` is renamed to `{valid}`", names::visible(name));
+            self.doubts.push(Warning { message, place: Some(place.clone()) });
+        }
+        Ok(self.groups.entry(valid.into_owned()).or_insert_with(Group::new))
     }
 
     /// Creates a host, unless it exists, and adds it to a group, which must exist. A port only counts at the first mention.
@@ -185,6 +220,7 @@ impl Inventory {
             let host = Host { place: place.clone(), file, vars, files, groups };
             self.hosts.insert(name.to_owned(), host);
         }
+        let group = &*self.group_name(group);
         if let (Some(members), Some(host)) = (self.groups.get_mut(group), self.hosts.get_mut(name))
             && members.hosts.insert(name.to_owned())
         {
@@ -200,10 +236,10 @@ impl Inventory {
         key_place: &Place,
         value: Node,
     ) -> Result<(), Problem> {
-        names::check_key(key, key_place, &value)?;
-        names::check_port(key, &value)?;
+        let rules = &self.surroundings.rules;
+        check_variable(key, key_place, &value, rules, &mut self.doubts)?;
         if let Some(host) = self.hosts.get_mut(host) {
-            host.vars.insert(key.to_owned(), value);
+            merging::set(&mut host.vars, key, value, rules.merges_hashes);
         }
         Ok(())
     }
@@ -217,11 +253,11 @@ impl Inventory {
         value: Node,
         warnings: &mut Vec<Warning>,
     ) -> Result<(), Problem> {
-        names::check_key(key, key_place, &value)?;
-        names::check_port(key, &value)?;
-        let Some(group) = self.groups.get_mut(group) else { return Ok(()) };
+        let (group, rules) = (self.group_name(group), &self.surroundings.rules);
+        check_variable(key, key_place, &value, rules, warnings)?;
+        let Some(group) = self.groups.get_mut(&*group) else { return Ok(()) };
         if key != "ansible_group_priority" {
-            group.vars.insert(key.to_owned(), value);
+            merging::set(&mut group.vars, key, value, rules.merges_hashes);
             return Ok(());
         }
         match whole_number(&value) {
@@ -237,6 +273,7 @@ impl Inventory {
 
     /// Makes `child` a child of `parent`; both must exist.
     pub(super) fn add_child(&mut self, parent: &str, child: &str, place: &Place) {
+        let (parent, child) = (&*self.group_name(parent), &*self.group_name(child));
         if let Some(group) = self.groups.get_mut(parent) {
             group.children.entry(child.to_owned()).or_insert_with(|| place.clone());
         }
@@ -390,6 +427,28 @@ impl Inventory {
         }
         found
     }
+}
+
+/// Checks a variable that may be one for connections.
+pub(super) fn check_variable(
+    key: &str,
+    key_place: &Place,
+    value: &Node,
+    rules: &Rules,
+    warnings: &mut Vec<Warning>,
+) -> Result<(), Problem> {
+    match names::check_key(key, key_place, value) {
+        Ok(()) => {}
+        Err(problem) if !rules.is_lenient => return Err(problem),
+        Err(problem) => {
+            let warning = Warning::from(problem);
+            // A range of hosts, or a script, has the same mistake many times.
+            if !warnings.iter().any(|known| known.message == warning.message) {
+                warnings.push(warning);
+            }
+        }
+    }
+    names::check_port(key, value)
 }
 
 fn whole_number(value: &Node) -> Option<i64> {

@@ -127,19 +127,18 @@ impl IniReader<'_> {
                 });
             }
         };
-        section.name.clone_into(&mut self.group);
-        let known = self.inventory.groups.contains_key(section.name);
+        self.group = self.inventory.group_name(section.name).into_owned();
+        let known = self.inventory.groups.contains_key(&self.group);
         if self.kind == Kind::Vars {
             // Variables alone do not declare a group; otherwise a typing error in its name would go unnoticed.
-            if !known && !self.pending.contains_key(section.name) {
-                self.pending
-                    .insert(section.name.to_owned(), Pending { place: name_place.clone(), parents: Vec::new() });
+            if !known && !self.pending.contains_key(&self.group) {
+                self.pending.insert(self.group.clone(), Pending { place: name_place.clone(), parents: Vec::new() });
             }
             self.inventory.add_group(section.name, &name_place)?;
             return Ok(());
         }
         self.inventory.add_group(section.name, &name_place)?;
-        if let Some(pending) = self.pending.shift_remove(section.name) {
+        if let Some(pending) = self.pending.shift_remove(&self.group) {
             for (parent, place) in pending.parents {
                 self.inventory.add_child(&parent, section.name, &place);
             }
@@ -193,6 +192,7 @@ impl IniReader<'_> {
             return Err(Problem::new(&line.whole(), "expected the name of a group"));
         }
         let place = line.place(0, end);
+        let child = &*self.inventory.group_name(child);
         let declared = self.inventory.groups.contains_key(child)
             && self.pending.get(child).is_none_or(|pending| pending.parents.is_empty());
         if declared {

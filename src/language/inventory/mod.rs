@@ -14,14 +14,17 @@ mod literal;
 #[doc(hidden)]
 pub mod looks;
 mod masked;
+mod merging;
 mod names;
 mod node;
 #[doc(hidden)]
 pub mod python;
 mod range;
+mod rules;
 mod scalar;
 mod source;
 mod tags;
+mod toml_groups;
 mod truth;
 mod vars_files;
 mod vault;
@@ -29,8 +32,12 @@ mod words;
 mod written_path;
 mod yaml;
 
+#[doc(hidden)]
+pub use dynamic::unwrapped;
 pub use encoding::{read_text, text_of};
 pub use file::InventoryError;
+#[doc(hidden)]
+pub use file::is_host_list;
 #[doc(hidden)]
 pub use glob::matches;
 #[doc(hidden)]
@@ -39,7 +46,10 @@ pub use hosts::growth::Growth;
 pub use hosts::load::Sources;
 pub use hosts::pattern::{Limit, PatternError, UnknownNames};
 pub use hosts::{Host, Inventory, Vars, Warning};
+#[doc(hidden)]
+pub use merging::merge;
 pub use node::{Entry, Node, NodeValue, ScalarStyle};
+pub use rules::{GroupNames, Level, Mismatch, Rules};
 pub use source::{Place, Problem, Source, nearest};
 pub use truth::truth;
 #[doc(hidden)]

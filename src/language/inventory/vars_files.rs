@@ -7,8 +7,9 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use super::file::{self, InventoryError, is_host_list, sorted};
-use super::hosts::{Inventory, Surroundings, Vars, Warning};
-use super::{Entry, NodeValue, Problem, Vault, from_yaml, groups, names};
+use super::hosts::{Inventory, Surroundings, Vars, Warning, check_variable};
+use super::rules::has_ending;
+use super::{Entry, NodeValue, Problem, from_yaml, groups, merging};
 
 /// The maximum depth of nested folders below one name; otherwise a link to a parent folder would never end.
 const FOLDER_DEPTH: usize = 16;
@@ -22,13 +23,16 @@ pub(super) fn read_into(
     known: Option<&Inventory>,
     warnings: &mut Vec<Warning>,
 ) -> Result<(), InventoryError> {
-    let Surroundings { sources, playbook, vault } = inventory.surroundings.clone();
+    let around = inventory.surroundings.clone();
+    if !around.rules.reads_vars_files {
+        return Ok(());
+    }
     let is_new_group = |name: &str| known.is_none_or(|known| !known.groups.contains_key(name));
     let is_new_host = |name: &str| known.is_none_or(|known| !known.hosts.contains_key(name));
-    let bases = inventory_bases(&sources).into_iter().map(|base| (base, false));
-    for (base, of_playbook) in bases.chain(playbook.map(|base| (base, true))) {
-        let groups = Folder::open(base.join("group_vars"), &vault)?;
-        let hosts = Folder::open(base.join("host_vars"), &vault)?;
+    let bases = inventory_bases(&around.sources).into_iter().map(|base| (base, false));
+    for (base, of_playbook) in bases.chain(around.playbook.iter().map(|base| (base.clone(), true))) {
+        let groups = Folder::open(base.join("group_vars"), &around)?;
+        let hosts = Folder::open(base.join("host_vars"), &around)?;
         for (name, group) in inventory.groups.iter_mut().filter(|(name, _)| is_new_group(name)) {
             let mut locked = Vec::new();
             let vars = groups.vars_of(name, &mut locked, warnings)?;
@@ -67,7 +71,7 @@ fn inventory_bases(sources: &[PathBuf]) -> Vec<PathBuf> {
 struct Folder<'v> {
     path: PathBuf,
     names: HashSet<OsString>,
-    vault: &'v Vault,
+    around: &'v Surroundings,
 }
 
 /// The variables of one name while its files are read.
@@ -75,16 +79,17 @@ struct Found<'f> {
     vars: Vars,
     /// The encrypted files that no password opens.
     locked: &'f mut Vec<Problem>,
-    vault: &'f Vault,
+    warnings: &'f mut Vec<Warning>,
+    around: &'f Surroundings,
 }
 
 impl<'v> Folder<'v> {
-    fn open(path: PathBuf, vault: &'v Vault) -> Result<Self, InventoryError> {
+    fn open(path: PathBuf, around: &'v Surroundings) -> Result<Self, InventoryError> {
         let mut names = HashSet::new();
         if path.is_dir() {
             names.extend(sorted(&path)?.iter().filter_map(|entry| entry.file_name().map(OsString::from)));
         }
-        Ok(Self { path, names, vault })
+        Ok(Self { path, names, around })
     }
 
     /// Reads the variables of one name, from the first that exists of `name`, `name.yml`, `name.yaml` and `name.json` only.
@@ -94,17 +99,16 @@ impl<'v> Folder<'v> {
         locked: &mut Vec<Problem>,
         warnings: &mut Vec<Warning>,
     ) -> Result<Vars, InventoryError> {
-        let mut found = Found { vars: Vars::new(), locked, vault: self.vault };
-        let candidates =
-            ["", ".yml", ".yaml", ".json", ".YML", ".YAML", ".JSON"].map(|ending| format!("{name}{ending}"));
-        let mut there =
-            candidates.iter().filter(|candidate| self.names.contains(OsString::from(candidate).as_os_str()));
+        let mut found = Found { vars: Vars::new(), locked, warnings, around: self.around };
+        let endings = [""].into_iter().chain(self.around.rules.vars_endings.iter().map(String::as_str));
+        let candidates = endings.map(|ending| OsString::from(format!("{name}{ending}")));
+        let mut there = candidates.filter(|candidate| self.names.contains(candidate));
         let Some(first) = there.next() else { return Ok(found.vars) };
         let path = self.path.join(first);
         for shadowed in there {
             let shadowed = self.path.join(shadowed);
             let message = format!("{} is not read, because {} exists", shadowed.display(), path.display());
-            warnings.push(Warning { message, place: None });
+            found.warnings.push(Warning { message, place: None });
         }
         if path.is_dir() {
             read_folder(&path, 0, &mut found)?
@@ -126,12 +130,12 @@ fn read_folder(folder: &Path, depth: usize, found: &mut Found<'_>) -> Result<(),
         if name.starts_with('.') || name.ends_with('~') {
             continue;
         }
-        let extension = path.extension().map(|extension| extension.to_string_lossy().to_ascii_lowercase());
+        let extension = path.extension();
         if path.is_dir() {
             if extension.is_none() {
                 read_folder(&path, depth + 1, found)?;
             }
-        } else if matches!(extension.as_deref(), None | Some("yml" | "yaml" | "json")) {
+        } else if extension.is_none() || has_ending(&path, &found.around.rules.vars_endings) {
             read_file(&path, found)?;
         }
     }
@@ -139,7 +143,8 @@ fn read_folder(folder: &Path, depth: usize, found: &mut Found<'_>) -> Result<(),
 }
 
 fn read_file(path: &Path, found: &mut Found<'_>) -> Result<(), InventoryError> {
-    let source = match found.vault.source(file::read(path, false)?.source) {
+    let Surroundings { vault, rules, .. } = found.around;
+    let source = match vault.source(file::read(path, false, rules, found.warnings)?) {
         Ok(source) => source,
         Err(problem) => {
             found.locked.push(problem);
@@ -147,9 +152,10 @@ fn read_file(path: &Path, found: &mut Found<'_>) -> Result<(), InventoryError> {
         }
     };
     let root = from_yaml(&source)?;
-    found.vault.hide(&root);
+    vault.hide(&root);
     let entries = match root.value {
         NodeValue::Null => return Ok(()),
+        NodeValue::Sequence(items) if items.is_empty() => return Ok(()),
         NodeValue::Mapping(entries) => entries,
         _ => {
             let message = format!("a variables file must be a mapping, found {}", groups::kind(&root));
@@ -157,9 +163,8 @@ fn read_file(path: &Path, found: &mut Found<'_>) -> Result<(), InventoryError> {
         }
     };
     for Entry { key, key_place, value } in entries {
-        names::check_key(&key, &key_place, &value)?;
-        names::check_port(&key, &value)?;
-        found.vars.insert(key, value);
+        check_variable(&key, &key_place, &value, rules, found.warnings)?;
+        merging::set(&mut found.vars, &key, value, rules.merges_hashes);
     }
     Ok(())
 }

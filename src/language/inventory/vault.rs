@@ -29,13 +29,20 @@ const SALT: usize = 32;
 pub struct VaultKey {
     id: String,
     password: SecretSlice<u8>,
+    /// The salt for encrypting; without one, each text gets a random salt.
+    salt: Option<Vec<u8>>,
 }
 
 impl VaultKey {
     /// Creates a key; `None` if the password is empty.
     #[must_use]
     pub fn new(id: impl Into<String>, password: Vec<u8>) -> Option<Self> {
-        (!password.is_empty()).then(|| Self { id: id.into(), password: password.into() })
+        (!password.is_empty()).then(|| Self { id: id.into(), password: password.into(), salt: None })
+    }
+
+    /// Encrypts with this salt from now on, so that equal texts give equal files. Different texts then share a key stream, which weakens them.
+    pub fn use_salt(&mut self, salt: &[u8]) {
+        self.salt = Some(salt.to_vec());
     }
 
     /// Returns the ID; [`DEFAULT_ID`] if the password was given without one.
@@ -51,6 +58,7 @@ impl VaultKey {
     pub fn encrypt(&self, bytes: &[u8], id: &str) -> std::io::Result<String> {
         let mut salt = vec![0; SALT];
         getrandom::fill(&mut salt).map_err(|error| std::io::Error::other(error.to_string()))?;
+        let salt = self.salt.clone().unwrap_or(salt);
         let (ciphertext, mac) = cipher::encrypt(bytes, self.password.expose_secret(), &salt);
         Ok(Envelope { id: Some(id.to_owned()), salt, mac, ciphertext }.to_text())
     }

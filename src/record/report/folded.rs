@@ -7,10 +7,11 @@ use indexmap::{IndexMap, IndexSet};
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Map, Value};
 
+use super::escape::escaped_line;
 use super::hosts::{named, together};
-use super::lost;
 use super::style::{Style, Tone};
 use super::value::{block, line, lines, of_cluster, of_result, of_stop_to_come, of_unasked, of_way};
+use super::{diff, lost};
 use crate::events::{Cause, Event, Kind, Seen, Sink, SinkError, Status, with_fields, without_unreachable};
 
 /// How often the counter of answers turns.
@@ -21,6 +22,7 @@ pub struct Folded<W> {
     out: W,
     style: Style,
     names_all: bool,
+    is_in_lines: bool,
     groups: IndexMap<Answer, Vec<String>>,
     detached: Vec<String>,
     clusters: String,
@@ -38,6 +40,8 @@ struct Answer {
     fields: String,
     stdout: String,
     stderr: String,
+    /// What changes in files.
+    diff: String,
 }
 
 impl Answer {
@@ -53,7 +57,8 @@ impl Answer {
             Status::Unreachable => (Tone::Failed, format!("UNREACHABLE: {}", why(host, cause))),
         };
         let says_all = result.contains_key("rc") || matches!(status, Status::Skipped | Status::Unreachable);
-        let mut answer = Self { tone, verdict, fields: String::new(), stdout: String::new(), stderr: String::new() };
+        let (fields, stdout, stderr, diff) = Default::default();
+        let mut answer = Self { tone, verdict, fields, stdout, stderr, diff };
         if says_all {
             answer.stdout = text_of(result, "stdout");
             answer.stderr = text_of(result, "stderr");
@@ -68,12 +73,22 @@ impl Answer {
         self.verdict.trim_end().lines().skip(1)
     }
 
+    /// Shows the answer of one host on one line.
+    fn in_line(&self, host: &str, style: Style) -> String {
+        let fields: Vec<&str> = self.fields.lines().map(str::trim).collect();
+        let stderr = if self.stderr.is_empty() { String::new() } else { format!("stderr: {}", self.stderr) };
+        let parts = [host, self.verdict.trim_end(), &fields.join(", "), &self.stdout, &stderr];
+        let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).map(escaped_line).collect();
+        style.paint(self.tone, &parts.join(" | ")) + "\n"
+    }
+
     /// Shows the answer, without the lines that are `common` to several answers.
     fn shown(&self, hosts: &str, style: Style, common: &IndexMap<String, usize>) -> String {
         let first = self.verdict.lines().next().unwrap_or_default();
         let mut text = style.paint(self.tone, &format!("{hosts} | {}", line(first))) + "\n";
         let rest: Vec<&str> = self.more().filter(|line| !common.contains_key(*line)).collect();
         text.push_str(&block(&rest.join("\n"), 1));
+        text.push_str(&self.diff);
         text.push_str(&self.fields);
         text.push_str(&block(&self.stdout, 1));
         if !self.stderr.is_empty() {
@@ -98,7 +113,16 @@ impl<W: Write + Send> Folded<W> {
     #[must_use]
     pub fn new(out: W, style: Style) -> Self {
         let (groups, detached, clusters) = (IndexMap::new(), Vec::new(), String::new());
-        Self { out, style, names_all: false, groups, detached, clusters, answered: ProgressBar::hidden() }
+        Self {
+            out,
+            style,
+            names_all: false,
+            is_in_lines: false,
+            groups,
+            detached,
+            clusters,
+            answered: ProgressBar::hidden(),
+        }
     }
 
     /// Counts the hosts that have answered, on standard error if that is a terminal: the answers come only at the end.
@@ -119,8 +143,19 @@ impl<W: Write + Send> Folded<W> {
         Self { names_all, ..self }
     }
 
-    fn take(&mut self, host: &str, answer: Answer) {
+    /// Shows each host's answer on a line of its own, as soon as it arrives.
+    #[must_use]
+    pub fn in_lines(self, is_in_lines: bool) -> Self {
+        Self { is_in_lines, ..self }
+    }
+
+    fn take(&mut self, host: &str, answer: Answer) -> std::io::Result<()> {
+        if self.is_in_lines {
+            let text = answer.diff.clone() + &answer.in_line(host, self.style);
+            return self.answered.suspend(|| self.out.write_all(text.as_bytes()));
+        }
         self.groups.entry(answer).or_default().push(host.to_owned());
+        Ok(())
     }
 
     fn finish(&mut self, untouched: &[(String, String)]) -> std::io::Result<()> {
@@ -187,9 +222,9 @@ impl<W: Write + Send> Sink for Folded<W> {
 impl<W: Write + Send> Folded<W> {
     fn show(&mut self, event: &Event) -> Result<(), SinkError> {
         let written = match with_fields(&event.kind).as_ref() {
-            Kind::TaskEnded { host, status, changed, result, cause, .. } => {
-                self.take(host, Answer::of(host, *status, *changed, result, cause.as_deref()));
-                Ok(())
+            Kind::TaskEnded { host, status, changed, result, cause, diff, .. } => {
+                let diff = diff.iter().map(|one| diff::shown(one, self.style)).collect();
+                self.take(host, Answer { diff, ..Answer::of(host, *status, *changed, result, cause.as_deref()) })
             }
             Kind::Warning { text } => {
                 let text = self.style.paint(Tone::Warning, &format!("[WARNING]: {}", line(text)));

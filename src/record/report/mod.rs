@@ -21,6 +21,7 @@ mod sentences;
 mod short;
 mod style;
 mod terminal;
+mod tree;
 mod value;
 
 #[doc(hidden)]
@@ -37,6 +38,7 @@ pub use plan::{History, Plan};
 pub use short::Short;
 pub use style::Style;
 pub use terminal::{Look, Terminal, duration};
+pub use tree::Tree;
 
 /// Converts a failed write to a reader's output for the emitter: such a failure never ends a run.
 fn lost(sink: &'static str, error: &std::io::Error) -> crate::events::SinkError {

@@ -1,5 +1,10 @@
 //! Colours for terminals.
 
+use std::sync::OnceLock;
+
+/// The choice of the operator's settings, which holds for every output of this process.
+static CHOSEN: OnceLock<bool> = OnceLock::new();
+
 /// Whether to use colours.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Style {
@@ -24,7 +29,13 @@ impl Style {
     pub fn for_terminal(is_terminal: bool) -> Self {
         let declined = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         let dumb = std::env::var_os("TERM").is_some_and(|value| value == "dumb");
-        Self { colour: is_terminal && !declined && !dumb }
+        Self { colour: CHOSEN.get().copied().unwrap_or(is_terminal && !declined && !dumb) }
+    }
+
+    /// Switches colours on or off for [`Style::for_terminal`], whatever the terminal is. The first choice stays.
+    #[doc(hidden)]
+    pub fn choose(colour: bool) {
+        CHOSEN.get_or_init(|| colour);
     }
 
     /// Returns the text in its colour. The text must already be escaped.

@@ -25,8 +25,10 @@ impl Inventory {
     pub fn has(&self, growth: &Growth) -> bool {
         let Growth { host, groups, parents, vars, .. } = growth;
         let Some(known) = self.hosts.get(host) else { return false };
+        let groups: Vec<String> = groups.iter().map(|group| self.group_name(group).into_owned()).collect();
         let contains = |parent: &String| {
-            self.groups.get(parent).is_some_and(|parent| groups.iter().all(|group| parent.children.contains_key(group)))
+            let parent = self.groups.get(&*self.group_name(parent));
+            parent.is_some_and(|parent| groups.iter().all(|group| parent.children.contains_key(group)))
         };
         groups.iter().all(|group| self.groups.get(group).is_some_and(|group| group.hosts.contains(host)))
             && parents.iter().filter(|parent| *parent != "all").all(contains)
@@ -71,6 +73,7 @@ impl Inventory {
 mod tests {
     use super::*;
     use crate::inventory::Source;
+    use crate::inventory::hosts::Surroundings;
 
     #[test]
     fn a_new_host_is_in_its_groups_and_theirs() {
@@ -83,7 +86,9 @@ mod tests {
             vars: Vec::new(),
             place: place.clone(),
         };
-        let first = Inventory::new().grown(&[growth("a", &["web"], &["all_web"]), growth("b", &[], &[])]).unwrap();
+        let first = Inventory::new(Surroundings::default())
+            .grown(&[growth("a", &["web"], &["all_web"]), growth("b", &[], &[])])
+            .unwrap();
         assert_eq!((first.hosts_of("all_web"), first.hosts_of("ungrouped")), (vec!["a"], vec!["b"]));
         let second = first.grown(&[growth("b", &["web"], &[])]).unwrap();
         assert_eq!((second.hosts_of("web"), second.hosts_of("ungrouped").len()), (vec!["a", "b"], 0));

@@ -6,20 +6,20 @@ use std::sync::Arc;
 use super::{Inventory, Surroundings, Warning};
 use crate::ansible::Ansible;
 use crate::inventory::entry::hosts_from;
-use crate::inventory::file::{self, Input, InventoryError, is_host_list, sorted};
-use crate::inventory::{Node, NodeValue, Place, Problem, Source, Vault, dynamic, from_yaml, groups, ini, vars_files};
+use crate::inventory::file::{self, InventoryError, is_host_list, sorted};
+use crate::inventory::groups::{self, Keys};
+use crate::inventory::rules::{RANGES, Rules, has_ending};
+use crate::inventory::{
+    Node, NodeValue, Place, Problem, Source, Vault, dynamic, from_yaml, ini, toml_groups, vars_files,
+};
 
 /// The maximum depth of nested folders in a source; otherwise a link to a parent folder would never end.
 const FOLDER_DEPTH: usize = 16;
 
-/// Endings of files that are skipped in a folder source (ansible-core 2.21: `REJECT_EXTS` and `INVENTORY_IGNORE_EXTS`).
-const IGNORED_ENDINGS: [&str; 11] =
-    [".pyc", ".pyo", ".swp", ".bak", "~", ".rpm", ".md", ".txt", ".rst", ".orig", ".cfg"];
-
 /// Everything that an inventory is read from.
 #[derive(Clone, Debug, Default)]
 pub struct Sources<'a> {
-    /// Files (INI, YAML or JSON), folders of such files, and host lists with a comma in them (`h1,h2:2222,`).
+    /// Files (INI, YAML, JSON or TOML), folders of such files, and host lists with a comma in them (`h1,h2:2222,`).
     pub paths: &'a [PathBuf],
     /// The folder of the playbook, which may have `group_vars` and `host_vars`.
     pub playbook_dir: Option<&'a Path>,
@@ -32,7 +32,7 @@ pub struct Sources<'a> {
 impl Inventory {
     /// Reads all sources into one inventory, in order, with the variables files beside them and beside the playbook.
     ///
-    /// A source is a file (INI, YAML or JSON), a folder of such files, or a host list with a comma in it (`h1,h2:2222,`).
+    /// A source is a file (INI, YAML, JSON or TOML), a folder of such files, or a host list with a comma in it (`h1,h2:2222,`).
     ///
     /// # Errors
     /// Anything that is wrong in any source. Ansible warns and continues with what it has read so far; quorate does not, because a
@@ -77,37 +77,77 @@ impl Inventory {
     /// # Errors
     /// Those of [`Inventory::load`], an inventory file that no password opens, and what Ansible says.
     pub fn from_sources(sources: &Sources<'_>) -> Result<(Self, Vec<Warning>), InventoryError> {
-        let Sources { paths, playbook_dir, vault, ansible } = sources;
-        let mut loader = Loader::new(vault);
-        for source in *paths {
+        Self::from_sources_by(sources, &Rules::default())
+    }
+
+    /// Reads all sources like [`Inventory::from_sources`], by Ansible's settings.
+    ///
+    /// # Errors
+    /// Those of [`Inventory::from_sources`], and sources that the rules need but that have nothing to read.
+    pub fn from_sources_by(sources: &Sources<'_>, rules: &Rules) -> Result<(Self, Vec<Warning>), InventoryError> {
+        Self::read(Surroundings {
+            sources: sources.paths.to_vec(),
+            playbook: sources.playbook_dir.map(Path::to_path_buf).into_iter().collect(),
+            vault: sources.vault.clone(),
+            ansible: sources.ansible.clone(),
+            rules: Arc::new(rules.clone()),
+        })
+    }
+
+    /// Reads the inventory's sources again. Hosts that tasks have added are not in the result.
+    ///
+    /// # Errors
+    /// Those of [`Inventory::from_sources_by`].
+    pub fn read_again(&self) -> Result<(Self, Vec<Warning>), InventoryError> {
+        Self::read(self.surroundings.clone())
+    }
+
+    fn read(surroundings: Surroundings) -> Result<(Self, Vec<Warning>), InventoryError> {
+        let mut loader = Loader::new(&surroundings);
+        for source in &surroundings.sources {
             loader.source(source)?;
         }
         if let Some((file, plugin)) = loader.plugin.take() {
             // A plugin may build on the hosts of all other sources.
-            loader = Loader { inventory: Self::new(), ..loader };
-            loader.by_ansible(ansible, paths, &file, &plugin)?;
+            loader.inventory = Self::new(surroundings.clone());
+            loader.by_ansible(&file, &plugin)?;
+        }
+        if surroundings.rules.needs_one_source && loader.parsed == 0 {
+            let first = surroundings.sources.first().map_or(Path::new("inventory"), PathBuf::as_path);
+            let help = "give an inventory, or switch the setting `unparsed_is_failed` off";
+            return Err(InventoryError::file(first, "no inventory was read", help));
         }
         let Loader { mut inventory, mut warnings, .. } = loader;
         let nowhere = Place::new(&Source::new("<inventory>", ""), 0, 0);
         inventory.settle(&nowhere)?;
-        inventory.surroundings = Surroundings {
-            sources: paths.to_vec(),
-            playbook: playbook_dir.map(Path::to_path_buf),
-            vault: vault.clone(),
-        };
+        warnings.append(&mut inventory.doubts);
         vars_files::read_into(&mut inventory, None, &mut warnings)?;
         inventory.look_over(&mut warnings);
         inventory.shrink();
         Ok((inventory, warnings))
     }
 
+    /// Returns the inventory with the `group_vars` and `host_vars` of these folders in place of those beside the playbook. A later folder takes
+    /// precedence.
+    ///
+    /// # Errors
+    /// The first variables file that is wrong.
+    pub fn beside(&self, folders: &[PathBuf]) -> Result<Self, InventoryError> {
+        let mut inventory = self.clone();
+        inventory.surroundings.playbook = folders.to_vec();
+        inventory.groups.values_mut().for_each(|group| group.files = super::VarsFiles::default());
+        inventory.hosts.values_mut().for_each(|host| host.files = None);
+        vars_files::read_into(&mut inventory, None, &mut Vec::new())?;
+        Ok(inventory)
+    }
+
     /// Returns the names of the groups and hosts that can be read without a password, and without running a script or a plugin. Files with
     /// faults are skipped.
     #[doc(hidden)]
     #[must_use]
-    pub fn written_names(sources: &[PathBuf]) -> Vec<String> {
-        let vault = Vault::default();
-        let mut loader = Loader { only_names: true, ..Loader::new(&vault) };
+    pub fn written_names(sources: &[PathBuf], rules: &Rules) -> Vec<String> {
+        let surroundings = Surroundings { rules: Arc::new(rules.clone()), ..Surroundings::default() };
+        let mut loader = Loader { only_names: true, ..Loader::new(&surroundings) };
         for source in sources {
             let _ = loader.source(source);
         }
@@ -115,29 +155,35 @@ impl Inventory {
     }
 }
 
-struct Loader<'v> {
+struct Loader<'s> {
     inventory: Inventory,
     warnings: Vec<Warning>,
-    vault: &'v Vault,
-    /// The first file that names an inventory plugin, and where.
+    vault: &'s Vault,
+    rules: &'s Rules,
+    /// The first source that only a plugin of Ansible can read, and the place that shows it.
     plugin: Option<(PathBuf, Place)>,
     /// Whether scripts and files with faults are skipped.
     only_names: bool,
+    /// The number of files and host lists that were read.
+    parsed: usize,
 }
 
-impl<'v> Loader<'v> {
-    fn new(vault: &'v Vault) -> Self {
-        Self { inventory: Inventory::new(), warnings: Vec::new(), vault, plugin: None, only_names: false }
+impl<'s> Loader<'s> {
+    fn new(surroundings: &'s Surroundings) -> Self {
+        Self {
+            inventory: Inventory::new(surroundings.clone()),
+            warnings: Vec::new(),
+            vault: &surroundings.vault,
+            rules: &surroundings.rules,
+            plugin: None,
+            only_names: false,
+            parsed: 0,
+        }
     }
 
-    fn by_ansible(
-        &mut self,
-        ansible: &Ansible,
-        sources: &[PathBuf],
-        file: &Path,
-        plugin: &Place,
-    ) -> Result<(), InventoryError> {
-        let (json, said) = ansible.inventory(sources).map_err(|why| {
+    fn by_ansible(&mut self, file: &Path, plugin: &Place) -> Result<(), InventoryError> {
+        let Surroundings { ansible, sources, .. } = &self.inventory.surroundings;
+        let (json, said) = ansible.inventory_with(sources, &self.rules.plugin_options).map_err(|why| {
             Problem::new(plugin, "this is for an inventory plugin, which only Ansible has")
                 .help(format!("this needs ansible-core, but {why}"))
         })?;
@@ -146,21 +192,27 @@ impl<'v> Loader<'v> {
             return Err(InventoryError::file(file, fault.trim(), "`ansible-inventory --list` shows more"));
         }
         let listed = dynamic::read(Path::new("ansible-inventory"), &json)?;
-        Ok(dynamic::read_into(&mut self.inventory, &listed, file, &mut self.warnings)?)
+        dynamic::read_into(&mut self.inventory, &listed, file, &mut self.warnings)?;
+        Ok(())
     }
 
     fn source(&mut self, source: &Path) -> Result<(), InventoryError> {
         if is_host_list(source) {
-            return Ok(self.host_list(source)?);
+            let Some(plugin) = self.rules.host_list_plugin() else { return self.unread(source) };
+            self.parsed += 1;
+            return Ok(self.host_list(source, plugin == RANGES)?);
         }
         if source == Path::new("/dev/null") {
+            self.parsed += 1;
             return Ok(());
         }
-        if !source.exists() {
-            let help = "a host list needs a comma, even for one host: `-i h1,`";
-            return Err(InventoryError::file(source, "no such inventory file or folder", help));
+        if source.exists() {
+            return if source.is_dir() { self.folder(source, 0) } else { self.file(source) };
         }
-        if source.is_dir() { self.folder(source, 0) } else { self.file(source) }
+        if self.rules.skips_missing && !self.rules.needs_all_sources {
+            return Ok(());
+        }
+        Err(InventoryError::missing(source))
     }
 
     /// Reads all files and folders in a folder, in the byte order of their names.
@@ -169,13 +221,9 @@ impl<'v> Loader<'v> {
             let message = format!("more than {FOLDER_DEPTH} levels of nested folders");
             return Err(InventoryError::file(folder, message, "look for a link to a parent folder"));
         }
+        let before = self.parsed;
         for path in sorted(folder)? {
-            let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            let passed_over = name.starts_with('.')
-                || matches!(name.as_str(), "group_vars" | "host_vars" | "vars_plugins")
-                || name.ends_with(".retry")
-                || IGNORED_ENDINGS.iter().any(|ending| name.ends_with(ending));
-            if passed_over {
+            if self.rules.ignores(&path.file_name().unwrap_or_default().to_string_lossy()) {
                 continue;
             }
             if path.is_dir() {
@@ -184,57 +232,94 @@ impl<'v> Loader<'v> {
                 return Err(error);
             }
         }
+        if self.rules.needs_all_sources && self.parsed == before {
+            let help = "remove the folder, or switch the setting `any_unparsed_is_failed` off";
+            return Err(InventoryError::file(folder, "this folder has no inventory", help));
+        }
         Ok(())
     }
 
+    /// Deals with a source that none of the enabled plugins that quorate has can read.
+    fn unread(&mut self, source: &Path) -> Result<(), InventoryError> {
+        if self.rules.has_foreign_plugin() {
+            let text = Source::new("<inventory>", source.to_string_lossy());
+            self.leave_to_ansible(source, &Place::new(&text, 0, text.text.len()));
+            return Ok(());
+        }
+        let help = "add its plugin to `enable_plugins` in ansible.cfg";
+        let error = InventoryError::file(source, "no enabled inventory plugin reads this", help);
+        if self.rules.needs_all_sources || !self.rules.is_lenient {
+            return Err(error);
+        }
+        self.warnings.push(Warning { message: format!("{error}; {help}"), place: None });
+        Ok(())
+    }
+
+    fn leave_to_ansible(&mut self, source: &Path, place: &Place) {
+        self.parsed += 1;
+        self.plugin.get_or_insert_with(|| (source.to_path_buf(), place.clone()));
+    }
+
     fn file(&mut self, path: &Path) -> Result<(), InventoryError> {
-        let extension = path.extension().map(|extension| extension.to_string_lossy().to_ascii_lowercase());
-        if extension.as_deref() == Some("toml") {
-            return Err(InventoryError::file(path, "TOML inventories are not supported", "write it as YAML or INI"));
+        if file::is_program(path)? {
+            return self.script(path);
         }
-        let yaml = matches!(extension.as_deref(), Some("yml" | "yaml" | "json"));
-        let Input { source, executable } = file::read(path, !yaml)?;
-        let source = self.vault.source(source)?;
-        if executable && source.text.starts_with("#!") {
-            if self.only_names {
-                return Ok(());
+        let is_toml = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("toml"));
+        let is_yaml = has_ending(path, &self.rules.yaml_endings);
+        let source = self.vault.source(file::read(path, !is_yaml && !is_toml, self.rules, &mut self.warnings)?)?;
+        let file = std::path::absolute(path).map_err(InventoryError::read(path))?;
+        if is_toml {
+            return self.groups(&toml_groups::read(&source)?, &file, Keys::Text);
+        }
+        if !is_yaml && path.extension().is_some() {
+            return self.ini(&source, &file);
+        }
+        // A file is YAML if it reads as a mapping. Otherwise it may be INI, whatever its name.
+        let fault = match from_yaml(&source) {
+            Ok(root) if matches!(root.value, NodeValue::Null | NodeValue::Mapping(_)) => {
+                return self.groups(&root, &file, Keys::Typed);
             }
-            return dynamic::run_into(&mut self.inventory, path, &mut self.warnings);
-        }
-        let absolute = std::path::absolute(path).map_err(InventoryError::read(path))?;
-        if yaml {
-            let root = from_yaml(&source)?;
-            return Ok(self.yaml(&root, &absolute)?);
-        }
-        // A file without an extension is YAML if it reads as a mapping, and INI otherwise.
-        if extension.is_none() {
-            match from_yaml(&source) {
-                Ok(root) if root.as_mapping().is_some_and(|entries| !entries.is_empty()) => {
-                    return Ok(self.yaml(&root, &absolute)?);
-                }
-                Err(problem) if source.text.starts_with("---") => return Err(problem.into()),
-                Ok(_) | Err(_) => {}
-            }
-        }
-        ini::read_into(&mut self.inventory, &source, &absolute, &mut self.warnings).map_err(InventoryError::Text)
+            Ok(root) => groups::not_groups(&root),
+            Err(problem) => problem,
+        };
+        let is_meant_as_yaml = is_yaml || source.text.starts_with("---");
+        self.ini(&source, &file).map_err(|error| if is_meant_as_yaml { fault.into() } else { error })
     }
 
-    fn yaml(&mut self, root: &Node, file: &Path) -> Result<(), Problem> {
+    fn script(&mut self, path: &Path) -> Result<(), InventoryError> {
+        if !self.rules.enables("script") {
+            return self.unread(path);
+        }
+        self.parsed += 1;
+        if self.only_names { Ok(()) } else { dynamic::run_into(&mut self.inventory, path, &mut self.warnings) }
+    }
+
+    fn ini(&mut self, source: &Arc<Source>, file: &Path) -> Result<(), InventoryError> {
+        if !self.rules.enables("ini") {
+            return self.unread(&source.name);
+        }
+        self.parsed += 1;
+        ini::read_into(&mut self.inventory, source, file, &mut self.warnings).map_err(InventoryError::Text)
+    }
+
+    /// Reads the groups of a YAML or TOML file.
+    fn groups(&mut self, root: &Node, file: &Path, keys: Keys) -> Result<(), InventoryError> {
         self.vault.hide(root);
-        match &root.value {
-            NodeValue::Null => Ok(()),
-            NodeValue::Mapping(entries) if entries.is_empty() => Ok(()),
-            _ if root.get("plugin").is_some() => {
-                let place = root.get("plugin").map_or(&root.place, |plugin| &plugin.place);
-                self.plugin.get_or_insert_with(|| (file.to_path_buf(), place.clone()));
-                Ok(())
-            }
-            _ => groups::read_into(&mut self.inventory, root, file, &mut self.warnings),
+        if let Some(plugin) = root.get("plugin") {
+            self.leave_to_ansible(file, &plugin.place);
+            return Ok(());
         }
+        let is_empty = root.as_mapping().is_none_or(<[_]>::is_empty);
+        let plugin = if keys == Keys::Text { "toml" } else { "yaml" };
+        if !(self.rules.enables(plugin) || is_empty && self.rules.enables("ini")) {
+            return self.unread(&root.place.source.name);
+        }
+        self.parsed += 1;
+        Ok(groups::read_into(&mut self.inventory, root, file, keys, &mut self.warnings)?)
     }
 
-    /// Reads a host list such as `a,b:22,`, which has names without ranges.
-    fn host_list(&mut self, list: &Path) -> Result<(), Problem> {
+    /// Reads a host list such as `a,b:22,`, whose names have ranges only if `has_ranges`.
+    fn host_list(&mut self, list: &Path, has_ranges: bool) -> Result<(), Problem> {
         let text = list.to_string_lossy().into_owned();
         let source: Arc<Source> = Source::new("<host list>", text.clone());
         let mut start = 0;
@@ -246,9 +331,10 @@ impl<'v> Loader<'v> {
                 continue;
             }
             let place = Place::new(&source, at, at + name.len());
-            if name.contains(['[', ']']) && !name.starts_with('[') {
-                return Err(Problem::new(&place, "a host list can't contain ranges")
-                    .help("write the range in an inventory file"));
+            if !has_ranges && name.contains(['[', ']']) && !name.starts_with('[') {
+                return Err(Problem::new(&place, "a host list can't contain ranges").help(
+                    "write the range in an inventory file, or set ANSIBLE_INVENTORY_ENABLED=advanced_host_list",
+                ));
             }
             let hosts = hosts_from(name, &place)?;
             for host in &hosts.names {

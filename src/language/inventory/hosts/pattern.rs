@@ -8,7 +8,8 @@ use regex::Regex;
 
 use super::precedence::LOCALHOST;
 use super::{Inventory, Warning};
-use crate::inventory::{address, file, glob, names, nearest};
+use crate::inventory::rules::Mismatch;
+use crate::inventory::{address, file, glob, names, nearest, written_path};
 
 /// Why a pattern can't be used to select hosts.
 #[derive(Debug, thiserror::Error)]
@@ -47,7 +48,7 @@ pub enum PatternError {
     #[error("limit file {0}")]
     File(#[from] file::InventoryError),
     /// The `@file` of a limit does not exist, or is a folder.
-    #[error("limit file {} does not exist", .0.display())]
+    #[error("limit file {} {}", .0.display(), if .0.is_dir() { "must be a file, not a folder" } else { "does not exist" })]
     NoFile(PathBuf),
 }
 
@@ -76,7 +77,7 @@ impl Limit {
     /// Empty lines and lines that begin with `#` are skipped. An empty limit allows everything, as in Ansible.
     ///
     /// # Errors
-    /// An unknown name, a file that can't be read, or a limit that leaves no hosts.
+    /// A file that can't be read, a limit that leaves no hosts, or an unknown name unless the inventory's rules are lenient.
     pub fn from_text(
         text: &str,
         inventory: &Inventory,
@@ -85,15 +86,20 @@ impl Limit {
         let mut terms = Vec::new();
         for term in split(text) {
             match term.strip_prefix('@') {
-                Some(path) => terms.extend(limit_file(Path::new(path))?),
+                Some(path) => terms.extend(limit_file(&written_path(Path::new(""), path), inventory, warnings)?),
                 None => terms.push(term),
             }
         }
         if terms.is_empty() {
             return Ok(None);
         }
-        let hosts = inventory.evaluate(&terms, UnknownNames::Refuse, warnings)?;
+        let rules = inventory.rules();
+        let may_be_unknown = rules.is_lenient && rules.mismatch != Mismatch::Fail;
+        let unknown = if may_be_unknown { UnknownNames::Warn } else { UnknownNames::Refuse };
+        let hosts = inventory.evaluate(&terms, unknown, warnings)?;
         if hosts.is_empty() {
+            // An unknown name is the better explanation.
+            inventory.evaluate(&terms, UnknownNames::Refuse, &mut Vec::new())?;
             return Err(PatternError::NothingLeft { limit: text.to_owned() });
         }
         Ok(Some(Self { hosts: hosts.into_iter().map(str::to_owned).collect() }))
@@ -106,11 +112,11 @@ impl Limit {
     }
 }
 
-fn limit_file(path: &Path) -> Result<Vec<String>, PatternError> {
+fn limit_file(path: &Path, inventory: &Inventory, warnings: &mut Vec<Warning>) -> Result<Vec<String>, PatternError> {
     if !path.is_file() {
         return Err(PatternError::NoFile(path.to_path_buf()));
     }
-    let source = file::read(path, false)?.source;
+    let source = file::read(path, false, inventory.rules(), warnings)?;
     let lines = source.text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     Ok(lines.map(str::to_owned).collect())
 }
@@ -192,7 +198,7 @@ impl Inventory {
                 return Err(self.unknown(name));
             }
             let message = format!("the pattern `{}` matches no host and no group", names::visible(name));
-            warnings.push(Warning { message, place: None });
+            warnings.extend((self.rules().mismatch != Mismatch::Ignore).then_some(Warning { message, place: None }));
         }
         let hosts: Vec<&str> = hosts.into_iter().collect();
         match subscript {

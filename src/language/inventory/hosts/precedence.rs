@@ -6,7 +6,8 @@ use std::path::Path;
 use indexmap::IndexMap;
 
 use super::{Group, Inventory, Vars, VarsFiles, Warning};
-use crate::inventory::{Node, NodeValue, Place, Problem, ScalarStyle, Source};
+use crate::inventory::rules::{GroupNames, Level};
+use crate::inventory::{Node, NodeValue, Place, Problem, ScalarStyle, Source, merging};
 
 /// Names that mean this machine even if the inventory does not mention them (ansible-core 2.21, `constants.py: LOCALHOST`).
 pub(super) const LOCALHOST: [&str; 3] = ["127.0.0.1", "localhost", "::1"];
@@ -19,14 +20,11 @@ impl Inventory {
     /// From low to high precedence: the inventory's variables of `all`, then those of the other groups; `group_vars/all` beside the
     /// inventory, then beside the playbook; `group_vars/*` beside the inventory, then beside the playbook; the inventory's host
     /// variables; `host_vars/*` beside the inventory, then beside the playbook. A value replaces a lower one as a whole. Groups are
-    /// ordered by depth, then priority, then name.
+    /// ordered by depth, then priority, then name. The inventory's [`Rules`](crate::inventory::Rules) may change the order of the levels, and
+    /// merge mappings.
     #[must_use]
     pub fn host_vars(&self, host: &str) -> Vars {
-        let mut merged: IndexMap<&str, &Node> = IndexMap::new();
-        for level in self.levels(host) {
-            merged.extend(level.iter().map(|(key, value)| (key.as_str(), value)));
-        }
-        let mut vars: Vars = merged.into_iter().map(|(key, value)| (key.to_owned(), value.clone())).collect();
+        let mut vars = self.combined(self.levels(host));
         if self.is_implicit(host) {
             let place = Place::new(&Source::new("<implicit localhost>", ""), 0, 0);
             let local = NodeValue::String("local".to_owned(), ScalarStyle::Quoted);
@@ -35,7 +33,7 @@ impl Inventory {
         vars
     }
 
-    /// Returns one variable of a host, with the same precedence as [`Inventory::host_vars`].
+    /// Returns one variable of a host, with the same precedence as [`Inventory::host_vars`]. Mappings are not merged.
     #[must_use]
     pub fn host_var(&self, host: &str, key: &str) -> Option<&Node> {
         self.levels(host).into_iter().rev().find_map(|level| level.get(key))
@@ -54,26 +52,43 @@ impl Inventory {
     }
 
     fn levels(&self, host: &str) -> Vec<&Vars> {
-        let all = self.groups.get("all");
+        let all: Vec<&Group> = self.groups.get("all").into_iter().collect();
         let groups = self.groups_by_weight(host);
-        let own = self.hosts.get(host);
         let mut levels: Vec<&Vars> = Vec::new();
-        levels.extend(all.map(|all| &all.vars));
-        levels.extend(groups.iter().map(|group| &group.vars));
-        levels.extend(all.into_iter().flat_map(|all| &all.files.inventory));
-        levels.extend(all.map(|all| &all.files.playbook));
-        // Go folder by folder: the folder of a later source takes precedence over all groups of an earlier one.
-        let folders = all.map_or(0, |all| all.files.inventory.len());
-        for at in 0..folders {
-            levels.extend(groups.iter().filter_map(|group| group.files.inventory.get(at)));
+        for level in &self.rules().precedence {
+            match level {
+                Level::AllInInventory => levels.extend(all.iter().map(|all| &all.vars)),
+                Level::GroupsInInventory => levels.extend(groups.iter().map(|group| &group.vars)),
+                Level::AllBesideInventory => levels.extend(by_folder(&all, |files| &files.inventory)),
+                Level::AllBesidePlaybook => levels.extend(by_folder(&all, |files| &files.playbook)),
+                Level::GroupsBesideInventory => levels.extend(by_folder(&groups, |files| &files.inventory)),
+                Level::GroupsBesidePlaybook => levels.extend(by_folder(&groups, |files| &files.playbook)),
+            }
         }
-        levels.extend(groups.iter().map(|group| &group.files.playbook));
+        let own = self.hosts.get(host);
         levels.extend(own.map(|own| &own.vars));
         if let Some(VarsFiles { inventory, playbook, .. }) = own.and_then(|own| own.files.as_deref()) {
-            levels.extend(inventory);
-            levels.push(playbook);
+            levels.extend(inventory.iter().chain(playbook));
         }
         levels
+    }
+
+    /// Combines levels of variables, which come lowest first.
+    fn combined<'v>(&self, levels: impl IntoIterator<Item = &'v Vars>) -> Vars {
+        let all = levels.into_iter().flatten();
+        if self.rules().merges_hashes {
+            let mut vars = Vars::new();
+            all.for_each(|(key, value)| merging::set(&mut vars, key, value.clone(), true));
+            return vars;
+        }
+        let highest: IndexMap<&String, &Node> = all.collect();
+        highest.into_iter().map(|(key, value)| (key.clone(), value.clone())).collect()
+    }
+
+    fn own_vars(&self, vars: &Vars, files: Option<&VarsFiles>, with_playbook: bool) -> Vars {
+        let beside_inventory = files.into_iter().flat_map(|files| &files.inventory);
+        let beside_playbook = files.filter(|_| with_playbook).into_iter().flat_map(|files| &files.playbook);
+        self.combined([vars].into_iter().chain(beside_inventory).chain(beside_playbook))
     }
 
     /// Returns the encrypted variables files of a host and its groups that no vault password opens, or those of all hosts and groups.
@@ -144,14 +159,17 @@ impl Inventory {
     /// also in those beside the playbook.
     #[must_use]
     pub fn own_host_vars(&self, host: &str, with_playbook: bool) -> Vars {
-        self.hosts.get(host).map(|host| own_vars(&host.vars, host.files.as_deref(), with_playbook)).unwrap_or_default()
+        self.hosts
+            .get(host)
+            .map(|host| self.own_vars(&host.vars, host.files.as_deref(), with_playbook))
+            .unwrap_or_default()
     }
 
     /// Returns the variables that are set on a group itself, like [`Inventory::own_host_vars`], and its priority unless that is 1.
     #[must_use]
     pub fn own_group_vars(&self, group: &str, with_playbook: bool) -> Vars {
         let Some(group) = self.groups.get(group) else { return Vars::new() };
-        let mut vars = own_vars(&group.vars, Some(&group.files), with_playbook);
+        let mut vars = self.own_vars(&group.vars, Some(&group.files), with_playbook);
         if group.priority != 1 {
             let place = Place::new(&Source::new("<priority>", ""), 0, 0);
             let value = NodeValue::Int(group.priority, group.priority.to_string());
@@ -177,7 +195,7 @@ impl Inventory {
             warnings.push(Warning { message: format!("`{name}` is both a host and a group"), place });
         }
         let odd: Vec<&str> = self.group_names().filter(|name| !is_variable_name(name)).collect();
-        if !odd.is_empty() {
+        if !odd.is_empty() && self.rules().group_names == GroupNames::Warn {
             let message = format!("templates can't use group names that are not variable names: {}", odd.join(", "));
             warnings.push(Warning { message, place: None });
         }
@@ -216,14 +234,10 @@ impl Inventory {
     }
 }
 
-fn own_vars(vars: &Vars, files: Option<&VarsFiles>, with_playbook: bool) -> Vars {
-    let mut own = vars.clone();
-    let Some(files) = files else { return own };
-    let playbook = with_playbook.then_some(&files.playbook);
-    for level in files.inventory.iter().chain(playbook) {
-        own.extend(level.iter().map(|(key, value)| (key.clone(), value.clone())));
-    }
-    own
+/// Returns the variables of groups folder by folder: a later folder takes precedence over all groups of an earlier one.
+fn by_folder<'g>(groups: &[&'g Group], pick: fn(&VarsFiles) -> &Vec<Vars>) -> Vec<&'g Vars> {
+    let folders = groups.iter().map(|group| pick(&group.files).len()).max().unwrap_or_default();
+    (0..folders).flat_map(|at| groups.iter().filter_map(move |group| pick(&group.files).get(at))).collect()
 }
 
 fn is_variable_name(name: &str) -> bool {

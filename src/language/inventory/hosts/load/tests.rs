@@ -86,7 +86,7 @@ fn refuses_slips_in_yaml() {
     assert!(refusal("h.yml", "g: {hosts: {h1: {ansible_port: 022}}}").contains("is not a port"));
     assert!(refusal("h.yml", "g: {children: {all: }}").contains("`all` contains every group"));
     assert!(refusal("h.yml", &"[".repeat(100_000)).contains("64 levels"));
-    assert!(refusal("hosts.toml", "").contains("TOML"));
+    assert!(refusal("hosts.toml", "[g").starts_with("1:3: not TOML"));
 }
 
 #[test]
@@ -146,7 +146,7 @@ fn a_script_prints_hosts_with_their_variables() {
     let json = r#"{"db": {"hosts": ["d1"], "vars": {"a": 1}}, "web": ["w1"], "all": {"children": ["db"]},
         "_meta": {"hostvars": {"d1": {"b": {"__ansible_unsafe": "{{ x }}"}}, "x1": {}}}}"#;
     let inventory = of_script(&format!("#!/bin/sh\n[ \"$1\" = --list ] && echo '{json}'\n")).unwrap();
-    assert_eq!(inventory.host_names().collect::<Vec<_>>(), ["d1", "w1", "x1"]);
+    assert_eq!(inventory.host_names().collect::<Vec<_>>(), ["d1", "w1"]);
     let vars = inventory.host_vars("d1");
     assert_eq!((vars["a"].to_json(), vars["b"].tag.as_deref()), (1.into(), Some("!unsafe")));
     // Without `_meta`, it is asked about each host.
@@ -160,7 +160,7 @@ fn a_script_prints_hosts_with_their_variables() {
 
 #[test]
 fn refuses_what_is_no_file_as_inventory() {
-    let error = Inventory::load(&["/dev/null".into()], None).unwrap_err().to_string();
+    let error = Inventory::load(&["/dev/zero".into()], None).unwrap_err().to_string();
     assert!(error.contains("not a plain file"), "{error}");
     let error = Inventory::load(&["/nowhere/hosts".into()], None).unwrap_err().to_string();
     assert!(error.contains("no such inventory"), "{error}");

@@ -1,0 +1,30 @@
+//! Sets variables over those of lower precedence, by replacing or by merging mappings (`hash_behaviour`).
+
+use indexmap::IndexMap;
+
+use super::{Node, NodeValue};
+
+/// Sets a variable. With `merges`, a mapping is merged into the mapping that the variable has.
+pub(super) fn set(vars: &mut IndexMap<String, Node>, key: &str, value: Node, merges: bool) {
+    match vars.get_mut(key) {
+        Some(lower) if merges => merge(lower, value),
+        Some(lower) => *lower = value,
+        None => drop(vars.insert(key.to_owned(), value)),
+    }
+}
+
+/// Merges two mappings, at every depth. Any other value replaces the lower one.
+#[doc(hidden)]
+pub fn merge(lower: &mut Node, higher: Node) {
+    match (&mut lower.value, higher.value) {
+        (NodeValue::Mapping(known), NodeValue::Mapping(entries)) => {
+            for entry in entries {
+                match known.iter_mut().find(|known| known.key == entry.key) {
+                    Some(known) => merge(&mut known.value, entry.value),
+                    None => known.push(entry),
+                }
+            }
+        }
+        (_, value) => *lower = Node { value, ..higher },
+    }
+}

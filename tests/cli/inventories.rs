@@ -1,0 +1,183 @@
+//! Which hosts and variables an inventory has, by its sources and Ansible's settings.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Output;
+
+use serde_json::{Value, json};
+
+use super::{Quorate, code, stderr, stdout};
+
+const HERE: &str = "- {hosts: localhost, gather_facts: false, tasks: [debug: {msg: worked}]}\n";
+const ALL: &str = "- {hosts: all, connection: local, gather_facts: false, tasks: [debug: {msg: worked}]}\n";
+
+impl Quorate {
+    /// Runs a command line without quotes, checks its exit code, and returns its output.
+    #[track_caller]
+    pub(super) fn ending(&self, wanted: i32, line: &str) -> Output {
+        let words: Vec<&str> = line.split(' ').collect();
+        let (environment, words) = words.split_at(words.iter().take_while(|word| word.contains('=')).count());
+        let variables = environment.iter().filter_map(|word| word.split_once('='));
+        let output = self.command(words).envs(variables).output().unwrap();
+        assert_eq!(code(&output), wanted, "{line}\n{}{}", stdout(&output), stderr(&output));
+        output
+    }
+
+    /// Writes a file with these permissions.
+    pub(super) fn file_with_mode(&self, name: &str, text: &str, mode: u32) {
+        self.file(name, text);
+        fs::set_permissions(self.folder.path().join(name), Permissions::from_mode(mode)).unwrap();
+    }
+
+    #[track_caller]
+    fn json(&self, line: &str) -> Value {
+        serde_json::from_str(&stdout(&self.ending(0, line))).unwrap()
+    }
+
+    #[track_caller]
+    fn hosts(&self, line: &str) -> Vec<String> {
+        let output = self.ending(0, &format!("{line} --list-hosts"));
+        stdout(&output).lines().skip(1).map(|line| line.trim().to_owned()).collect()
+    }
+}
+
+#[test]
+fn localhost_needs_no_inventory_and_a_run_without_any_host_is_refused() {
+    let quorate = Quorate::new();
+    quorate.file("here.yml", HERE).file("all.yml", ALL).file("empty", "");
+    for source in ["", " -i empty", " -i /dev/null", " -i nowhere"] {
+        assert!(stdout(&quorate.ending(0, &format!("run here.yml{source}"))).contains("worked"));
+        quorate.ending(5, &format!("run all.yml{source}"));
+    }
+    assert!(stderr(&quorate.ending(0, "run all.yml --syntax-check")).contains("no inventory given"));
+    quorate.ending(5, "run all.yml --syntax-check --strict");
+}
+
+#[test]
+fn a_missing_source_is_refused_where_the_run_would_do_half_of_its_work() {
+    let quorate = Quorate::new();
+    quorate.file("here.yml", HERE).file("both.yml", &format!("{HERE}{ALL}"));
+    for line in ["run both.yml -i nowhere", "run both.yml -i h1, -i nowhere", "run here.yml -i nowhere --strict"] {
+        assert!(stderr(&quorate.ending(5, line)).contains("nowhere: no such inventory"));
+    }
+    quorate.ending(0, "ANSIBLE_INVENTORY=nowhere run both.yml --syntax-check");
+    quorate.ending(5, "ANSIBLE_INVENTORY=nowhere run both.yml --job night");
+    quorate.ending(5, "run both.yml -i /dev/null --job night");
+    quorate.ending(0, "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=no run both.yml -i h1, -i nowhere");
+    quorate.ending(5, "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=yes run here.yml -i nowhere");
+    quorate.ending(5, "ANSIBLE_INVENTORY_UNPARSED_FAILED=yes run here.yml");
+}
+
+#[test]
+fn settings_keep_files_out_of_the_inventory() {
+    let quorate = Quorate::new();
+    quorate
+        .file("inv/hosts", "node1\n")
+        .file("inv/keys/admin.creds", "secret\n")
+        .file("inv/artifacts/token", "token\n");
+    quorate.file(
+        "ansible.cfg",
+        "[defaults]\ninventory_ignore_extensions = ~, .creds\n[inventory]\nignore_patterns = ^art\n",
+    );
+    assert_eq!(quorate.hosts("exec all -i inv"), ["node1"]);
+    assert_eq!(quorate.json("inventory -i inv --list")["ungrouped"]["hosts"], json!(["node1"]));
+    quorate.file("inv/more.yml", "all: {hosts: {node2: }}\n");
+    assert_eq!(quorate.hosts("ANSIBLE_INVENTORY_ENABLED=yaml exec all -i inv"), ["node2"]);
+}
+
+#[test]
+fn a_script_has_only_the_hosts_of_its_groups() {
+    let quorate = Quorate::new();
+    let listed = json!({"_meta": {"hostvars": {"w1": {"a": 1}, "retired": {"a": 2}}}, "web": ["w1"]});
+    quorate.file_with_mode("hosts.sh", &format!("#!/bin/sh\necho slow >&2\necho '{listed}'\n"), 0o755);
+    assert_eq!(quorate.json("inventory -i hosts.sh --list")["_meta"]["hostvars"], json!({"w1": {"a": 1}}));
+    assert!(stderr(&quorate.ending(0, "inventory -i hosts.sh --list")).contains("hosts.sh: slow"));
+    quorate.file_with_mode("wrong.sh", "#!/bin/sh\necho '{\"web\": {\"hosts\": \"w1\"}}'\n", 0o755);
+    assert!(stderr(&quorate.ending(5, "inventory -i wrong.sh --list")).contains("must be a list, found text"));
+}
+
+#[test]
+fn toml_is_read_in_the_order_of_the_file() {
+    let quorate = Quorate::new();
+    let text = "[web.hosts.z]\nport = 0x10\n[web.hosts]\n\"a[1:2]:2222\" = {}\n1 = { on = true, rate = 1.5 }\n\
+        [web.vars]\nlist = [\"x\"]\n[site]\nchildren = [\"web\"]\n";
+    quorate.file("hosts.toml", text).file("list.toml", "[web]\nhosts = [\"a\"]\n");
+    assert_eq!(quorate.hosts("exec site -i hosts.toml"), ["z", "a1", "a2", "1"]);
+    let vars = &quorate.json("inventory -i hosts.toml --list")["_meta"]["hostvars"];
+    assert_eq!(vars["z"], json!({"list": ["x"], "port": 16}));
+    assert_eq!(vars["1"], json!({"list": ["x"], "on": true, "rate": 1.5}));
+    assert_eq!(vars["a2"]["ansible_port"], 2222);
+    assert!(stderr(&quorate.ending(5, "inventory -i list.toml --list")).contains("`hosts` must be a table"));
+}
+
+#[test]
+fn an_inventory_that_is_written_as_yaml_or_toml_reads_back_the_same() {
+    let quorate = Quorate::new();
+    quorate.file(
+        "hosts",
+        "solo\n[web]\nw1 n=1 text='a: b'\n[db]\nw1\n[site:children]\nweb\ndb\n[site:vars]\nlist=[1, 2]\n",
+    );
+    let wanted = quorate.json("inventory -i hosts --list --export")["_meta"].clone();
+    for (option, file) in [("--yaml", "again.yml"), ("--toml", "again.toml")] {
+        quorate.ending(0, &format!("inventory -i hosts --list --export {option} --output {file}"));
+        let again = quorate.json(&format!("inventory -i {file} --list --export"));
+        assert_eq!((&again["_meta"], &again["site"]["vars"]), (&wanted, &json!({"list": [1, 2]})), "{file}");
+    }
+    quorate.file("tagged.yml", "all: {hosts: {h: {raw: !unsafe '{{ x }}'}}}\n");
+    assert_eq!(
+        stdout(&quorate.ending(0, "inventory -i tagged.yml --host h -y -e a=b")),
+        "a: b\nraw: !unsafe \"{{ x }}\"\n\n"
+    );
+}
+
+#[test]
+fn settings_change_the_precedence_and_merge_mappings() {
+    let quorate = Quorate::new();
+    quorate.file("hosts.yml", "web: {hosts: {w1: {m: {c: 3}}}, vars: {v: inventory, m: {a: {x: 1}}}}\n");
+    quorate.file("group_vars/all.yml", "v: file\nm: {a: {y: 2}}\n");
+    assert_eq!(quorate.json("inventory -i hosts.yml --host w1"), json!({"v": "file", "m": {"c": 3}}));
+    quorate.file(
+        "ansible.cfg",
+        "[defaults]\nhash_behaviour = merge\nprecedence = all_plugins_inventory, groups_inventory\n",
+    );
+    let merged = json!({"v": "inventory", "m": {"a": {"x": 1, "y": 2}, "c": 3, "d": 4, "e": 5}});
+    assert_eq!(quorate.json(r#"inventory -i hosts.yml --host w1 -e {"m":{"d":4}} -e {"m":{"e":5}}"#), merged);
+}
+
+#[test]
+fn names_of_groups_can_be_made_valid() {
+    let quorate = Quorate::new();
+    quorate
+        .file("hosts", "[1st:children]\nweb-a\n[web-a:vars]\nv=1\n[web-a]\nw1\n")
+        .file("group_vars/web_a.yml", "w: 2\n");
+    let always = "ANSIBLE_TRANSFORM_INVALID_GROUP_CHARS=always";
+    assert_eq!(quorate.hosts(&format!("{always} exec _st -i hosts")), ["w1"]);
+    assert_eq!(quorate.json(&format!("{always} inventory -i hosts --host w1")), json!({"v": 1, "w": 2}));
+    let silent = quorate.ending(0, "ANSIBLE_TRANSFORM_INVALID_GROUP_CHARS=ignore inventory -i hosts --graph web-a");
+    assert_eq!(stderr(&silent), "");
+}
+
+#[test]
+fn host_lists_have_ranges_if_that_plugin_is_enabled() {
+    let quorate = Quorate::new();
+    assert_eq!(quorate.hosts("ANSIBLE_INVENTORY_ENABLED=advanced_host_list exec all -i n[0:4:2],"), ["n0", "n2", "n4"]);
+    quorate.ending(5, "exec all -i n[0:4], --list-hosts");
+}
+
+#[test]
+fn likely_mistakes_that_ansible_accepts_are_warnings_unless_the_run_is_strict() {
+    let quorate = Quorate::new();
+    quorate.file("all.yml", ALL).file("misspelt", "h1 ansbile_user=x\n").file("ini.yml", "[web]\nh1\n");
+    quorate.file_with_mode("open", "h1\n", 0o666);
+    for (words, warning) in [
+        ("-i misspelt", "did you mean `ansible_user`?"),
+        ("-i open", "every user on this machine can write"),
+        ("-i ini.yml -l web,gone", "`gone`"),
+        ("-i ini.yml -e word", "`word` is not `key=value`"),
+    ] {
+        let output = quorate.ending(0, &format!("run all.yml {words}"));
+        assert!((stderr(&output) + &stdout(&output)).contains(warning), "{words}: {}", stderr(&output));
+        assert!(stderr(&quorate.ending(5, &format!("run all.yml {words} --strict"))).contains(warning));
+    }
+    assert!(stderr(&quorate.ending(5, "run all.yml -i ini.yml -l wbe")).contains("did you mean `web`?"));
+}
