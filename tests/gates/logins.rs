@@ -25,3 +25,13 @@ fn a_login_without_root_runs_only_what_cannot_stop_a_member() {
     with("/opt/deploy", "command: date").ended(0).says(&["[WARNING]", "/opt/deploy, which quorate does not know"]);
     with("/opt/deploy", "shell: date; sudo $TOOL").ended(3).says(&["no gate can hold"]);
 }
+
+#[test]
+#[ignore = "scripts/test --all"]
+fn gates_work_with_su_and_a_time_limit_cuts_no_restart_short() {
+    let cluster = Cluster::of(Lab::builder().etcd("3.5.35").user(User::Ops).sudo(Sudo::NoPassword));
+    cluster.all("echo root:sesame | chpasswd; rm /etc/sudoers.d/ops");
+    let su = "become: true, vars: {ansible_become_method: su, ansible_su_pass: sesame}";
+    let restart = "shell: date; systemctl $(echo stop) etcd; sleep 4; systemctl start etcd";
+    cluster.takes_turns(&[&format!("{{{restart}, async: 2, poll: 1, ignore_errors: true, {su}}}")]);
+}

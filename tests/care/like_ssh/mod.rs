@@ -1,7 +1,10 @@
 //! Where `ssh` gets in at a real sshd, quorate gets in, and what `ssh` refuses, quorate refuses.
 
+mod new_keys;
 mod rows;
+mod synchronize;
 mod tasks;
+mod users;
 
 use std::path::PathBuf;
 use std::process::{self, Child, Stdio};
