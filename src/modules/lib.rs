@@ -21,9 +21,9 @@ use quorate_language::{ansible, inventory, playbook};
 use quorate_record::events;
 
 use contract::call::refused;
-pub use contract::call::{Call, Failure, Fleet, Module, Outcome, Script, Stops};
 #[doc(hidden)]
-pub use contract::call::{NOT_ASKED, UNJUDGED};
+pub use contract::call::{BECOME_REFUSED, NOT_ASKED, OwnTask, UNJUDGED};
+pub use contract::call::{Call, Failure, Fleet, Module, Outcome, Script, Stops};
 pub use contract::kept::Kept;
 pub use contract::row::{Argument, CheckMode, NamedBy, NeedsTurn, RoleFile, Row, Shape};
 #[doc(hidden)]
@@ -46,8 +46,8 @@ pub use control::{
     add_host, assert, async_status, debug, fail, include, meta, pause, set_fact, set_stats, validate_argument_spec,
 };
 pub use files::{
-    assemble, blockinfile, copy, fetch, file, find, ini_file, lineinfile, replace, slurp, stat, tempfile, template,
-    unarchive,
+    assemble, blockinfile, copy, fetch, file, find, ini_file, lineinfile, replace, slurp, stat, synchronize, tempfile,
+    template, unarchive,
 };
 pub use firewalls::{firewalld, iptables, seboolean, ufw};
 pub use guards::{described, guard, guard_facts, guard_status, lock, receipts};

@@ -86,6 +86,7 @@ pub const ROWS: &[Row] = &[
     slurp::ROW,
     stat::ROW,
     crate::files::find::ROW,
+    crate::files::synchronize::ROW,
     sysctl::ROW,
     systemd::ROW,
     tempfile::ROW,

@@ -119,8 +119,8 @@ fn escalation(
         by.folder.clone_from(&vars.folder);
         (&vars.user, &vars.password, &vars.exe, &vars.flags, &settings.sudo)
     };
-    by.exe = exe.clone().or_else(|| setting.exe.clone()).filter(|exe| !exe.is_empty());
-    by.flags = flags.clone().or_else(|| setting.flags.clone());
+    by.exe = first(exe, |d| d.become_exe.as_ref())?.or_else(|| setting.exe.clone()).filter(|exe| !exe.is_empty());
+    by.flags = first(flags, |d| d.become_flags.as_ref())?.or_else(|| setting.flags.clone());
     let user = first(user, |d| d.become_user.as_ref())?.filter(|user| !user.is_empty());
     let password = password.clone().filter(|password| !password.expose_secret().is_empty());
     let password = password.or_else(|| engine.connections.become_password.clone());

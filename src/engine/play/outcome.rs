@@ -8,7 +8,7 @@ use crate::engine::live::library::Inclusion;
 use crate::engine::live::members::NOT_RUN;
 use crate::engine::run::halt::{Halt, cause_of, worst};
 use crate::events::{Cause, Fault, Status, VERBOSE_ALWAYS, reason};
-use crate::modules::{Failure, Outcome, UNJUDGED};
+use crate::modules::{BECOME_REFUSED, Failure, Outcome, UNJUDGED};
 
 /// The text that replaces a result with `no_log`.
 const CENSORED: &str = "hidden because of no_log";
@@ -131,7 +131,10 @@ impl TaskResult {
                 result.extend(outcome.result);
                 Self { diff: outcome.diff, ..Self::of(status, None, with_lines(result)).without_marks() }
             }
-            Err(failure) if failure.fault == Fault::Unreachable || failure.fault == Fault::HostKey => {
+            Err(failure)
+                if matches!(failure.fault, Fault::Unreachable | Fault::HostKey)
+                    && !failure.result.contains_key(BECOME_REFUSED) =>
+            {
                 Self { cause: Some(failure.cause), ..Self::unreachable(failure.fault, &failure.msg) }
             }
             Err(failure) if failure.result.contains_key(NOT_RUN) => {

@@ -48,6 +48,10 @@ pub const NOT_ASKED: &str = "not_asked";
 #[doc(hidden)]
 pub const UNJUDGED: &str = "_quorate_unjudged";
 
+/// The return value of a failure of `become`. The task has failed, but a run that ends with it has the exit code of an unreachable host.
+#[doc(hidden)]
+pub const BECOME_REFUSED: &str = "become_refused";
+
 /// Why a module failed.
 #[derive(Clone, Debug)]
 pub struct Failure {
@@ -62,6 +66,22 @@ pub struct Failure {
     /// Whether a lost connection is the only cause, so that a retry over a new connection may succeed. Never set if a login, a host key or a password
     /// was refused: those are not retried.
     pub lost: bool,
+}
+
+/// What a module may ask about the task that calls it.
+#[doc(hidden)]
+pub trait OwnTask: Send + Sync {
+    /// Whether the task has `no_log`.
+    fn is_no_log(&self) -> bool;
+
+    /// Returns some rendered variables of the host that the module works on, with those of the task and without facts.
+    ///
+    /// # Errors
+    /// One of them cannot be rendered.
+    fn variables(&self, is_wanted: &dyn Fn(&str) -> bool) -> Result<Map<String, Value>, Failure>;
+
+    /// Returns the host that the task runs for, if the task has `delegate_to`. In a real run, its commands need the run's lock.
+    fn origin(&self) -> BoxFuture<'_, Result<Option<crate::remote::Probe>, Failure>>;
 }
 
 /// The other hosts of the play, for modules that work on a whole cluster.
@@ -91,6 +111,12 @@ pub trait Fleet: Send + Sync {
     fn change<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Result<Option<crate::remote::Change>, Failure>> {
         let _ = host;
         Box::pin(std::future::ready(Ok(None)))
+    }
+
+    /// The task that calls the module, if there is one.
+    #[doc(hidden)]
+    fn task(&self) -> Option<&dyn OwnTask> {
+        None
     }
 
     /// The guards of the run.
@@ -298,7 +324,7 @@ pub(crate) fn refused(host: &str, what: impl std::fmt::Display) -> Failure {
 }
 
 impl From<crate::remote::RemoteError> for Failure {
-    /// A lost connection and a refused login or `become` make the host unreachable; anything else is a failed task.
+    /// A lost connection and a refused login or `become` have the fault of an unreachable host; anything else is a failed task.
     fn from(error: crate::remote::RemoteError) -> Self {
         use crate::remote::RemoteError;
         use crate::transport::ExecError;
@@ -311,7 +337,19 @@ impl From<crate::remote::RemoteError> for Failure {
         let lost = matches!(&error, RemoteError::Exec(ExecError::Lost { .. }));
         let (host, what) = error.host_and_what();
         let cause = Cause { host: host.map(str::to_owned), ..Cause::new(what) };
-        Self { lost, ..Self::of(fault, cause) }
+        let mut failure = Self { lost, ..Self::of(fault, cause) };
+        if error.is_refused_become() {
+            // `until` must not send a wrong password again.
+            failure = failure.unjudged();
+            failure.result.insert(BECOME_REFUSED.to_owned(), Value::from(true));
+        }
+        match error.as_in_ansible() {
+            Some(words) => {
+                let msg = format!("{words}: {}", failure.msg);
+                failure.registered_as(msg)
+            }
+            None => failure,
+        }
     }
 }
 

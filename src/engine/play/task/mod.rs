@@ -277,6 +277,10 @@ impl<'t> PreparedTask<'t> {
         }
         let ignoring = || end.ignoring.unwrap_or_else(|| self.ignoring(scope));
         match end.status {
+            // A refused `become` counts as both.
+            Status::Failed if end.fault == Some(Fault::Unreachable) && !self.strict => {
+                ignoring().errors || ignoring().unreachable
+            }
             Status::Failed => ignoring().errors,
             Status::Unreachable => !self.strict && ignoring().unreachable,
             _ => false,

@@ -8,15 +8,31 @@ use crate::remote::shell::{Acting, INPUT_IS_LOGGED, Inherited};
 use crate::remote::{BecomeMethod, RemoteError, RemoteHost};
 use crate::transport::{ExecError, Target};
 
-/// How the error for a program that stays silent starts. Playbooks look for these words.
-const TIMED_OUT: &str = "Timed out waiting for become success or become password prompt";
+/// What the error for a wrong password says after the program's name.
+const WRONG: &str = " did not accept the password";
+
+/// What the error for a silent program says after its name.
+const SILENT: &str = " did not answer within";
 
 impl RemoteError {
     /// Whether sudo or su has answered, and has refused.
     #[must_use]
     #[doc(hidden)]
     pub fn is_refused_become(&self) -> bool {
-        matches!(self, Self::Become { detail, .. } if !detail.starts_with(TIMED_OUT))
+        matches!(self, Self::Become { detail, .. } if !detail.contains(SILENT))
+    }
+
+    /// Returns the words by which playbooks know this failure of `become`.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn as_in_ansible(&self) -> Option<String> {
+        let Self::Become { detail, .. } = self else { return None };
+        match detail.split_once(WRONG) {
+            Some((program, _)) => Some(format!("Incorrect {program} password")),
+            None => detail
+                .contains(SILENT)
+                .then(|| "Timed out waiting for become success or become password prompt".to_owned()),
+        }
     }
 }
 
@@ -42,19 +58,16 @@ impl RemoteHost {
         let program = method.name();
         let has_password = self.r#become.as_ref().is_some_and(|to| to.password.is_some());
         match error {
-            ExecError::BecomeRefused { .. } if has_password => {
-                self.not_become(&format!("Incorrect {program} password"))
-            }
+            ExecError::BecomeRefused { .. } if has_password => self.not_become(&format!("{program}{WRONG}")),
             ExecError::BecomeRefused { .. } => self.not_become(&format!(
                 "{program}: a password is required; give it with `-K` or in `ansible_become_password`"
             )),
             ExecError::Deadline { deadline: waited, .. } if self.r#become.is_some() && waited < deadline => {
                 let seconds = waited.as_secs();
-                let silent =
-                    format!("{program} did not answer within {seconds} s (PAM, LDAP or a name server may hang)");
+                let silent = format!("{program}{SILENT} {seconds} s (PAM, LDAP or a name server may hang)");
                 // In these cases the command waits on this machine until the program is through.
                 if has_password || method == BecomeMethod::Su {
-                    return self.not_become(&format!("{TIMED_OUT}: {silent}"));
+                    return self.not_become(&silent);
                 }
                 self.failed(act, format!("{silent}; if it answers later, the command may still run"))
             }
@@ -78,7 +91,7 @@ impl RemoteHost {
         let detail = match self.redacted(said) {
             said if said.is_empty() => format!("{} gave no reason", method.name()),
             said if self.answers_su() && said.ends_with("su: Authentication failure") => {
-                format!("Incorrect su password ({said})")
+                format!("su{WRONG} ({said})")
             }
             said if method == BecomeMethod::Su && said.contains("account is currently not available") => {
                 format!("{said} If the user's shell is nologin, set `become_flags: -s /bin/sh`")

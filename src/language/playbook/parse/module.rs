@@ -42,7 +42,7 @@ const OF_THE_ENGINE: [&str; 7] =
     ["add_host", "group_by", "include_role", "include_tasks", "include_vars", "meta", "set_fact"];
 
 /// Modules of `ansible.builtin`, and others that are often called by their short names, that quorate does not have.
-const OF_ANSIBLE: [&str; 13] = [
+const OF_ANSIBLE: [&str; 12] = [
     "acl",
     "at",
     "dpkg_selections",
@@ -54,7 +54,6 @@ const OF_ANSIBLE: [&str; 13] = [
     "rpm_key",
     "selinux",
     "subversion",
-    "synchronize",
     "sysvinit",
 ];
 

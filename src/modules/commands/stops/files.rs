@@ -12,7 +12,11 @@ pub fn written_by(module: &str, args: &Map<String, Value>) -> Option<String> {
     let path = text("dest").or(text("path")).filter(|_| text("state") != Some("directory"))?;
     let path = path.trim_end_matches('/');
     // A file that is copied into a folder keeps its name, and leaves the others alone.
-    match text("src").or(text("url")).map(file_name).filter(|name| name.contains('.') && module != "unarchive") {
+    match text("src")
+        .or(text("url"))
+        .map(file_name)
+        .filter(|name| name.contains('.') && !matches!(module, "unarchive" | "synchronize"))
+    {
         Some(name) if !file_name(path).contains('.') => Some(format!("{path}/{name}")),
         _ => Some(path.to_owned()),
     }

@@ -4,6 +4,7 @@ pub(crate) mod after;
 pub(crate) mod before;
 pub(crate) mod clock;
 pub(crate) mod exempt;
+mod own_task;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -23,7 +24,7 @@ use crate::engine::live::ledger::{Ledger, SOON};
 use crate::engine::live::members::{Listed, State};
 use crate::engine::run::scope::HostScope;
 use crate::modules::stops::Effects;
-use crate::modules::{AllGuards, Failure, Fleet, Kept, OnHost, Outcome, Script, Stops};
+use crate::modules::{AllGuards, Failure, Fleet, Kept, OnHost, Outcome, OwnTask, Script, Stops};
 use crate::remote::{Apart, Change, Gate, Permit, Probe, RemoteHost};
 use crate::transport::BoxFuture;
 
@@ -303,6 +304,10 @@ impl Fleet for CallFleet<'_> {
 
     fn inventory(&self) -> Vec<String> {
         self.prepared.fleet.inventory()
+    }
+
+    fn task(&self) -> Option<&dyn OwnTask> {
+        Some(self)
     }
 
     fn guards(&self) -> Option<&AllGuards> {
