@@ -61,3 +61,55 @@ fn a_filter_of_the_playbook_works_while_ansible_cfg_is_ignored() {
     let ran = command.env("ANSIBLE_CONFIG", "/dev/null").output().unwrap();
     assert!(ran.status.success(), "{ran:?}");
 }
+
+/// Runs `pb.yml` of these files on this machine, with `-v`, and returns all that it prints and records.
+fn verbose(files: &[(&str, &str)]) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    for (name, text) in files {
+        std::fs::create_dir_all(folder.path().join(name).parent().unwrap()).unwrap();
+        std::fs::write(folder.path().join(name), text).unwrap();
+    }
+    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    command.args(["run", "pb.yml", "-v", "--ansible-python"]).arg(installed("newest"));
+    command.current_dir(folder.path()).env("QUORATE_STATE_DIR", folder.path().join("state"));
+    let ran = command.env("PATH", "/usr/bin:/bin:/own/tools").env("LC_ALL", "C.UTF-8").output().unwrap();
+    assert!(ran.status.success(), "{ran:?}");
+    let run = folder.path().join("state/runs").read_dir().unwrap().next().unwrap().unwrap().path();
+    String::from_utf8([ran.stdout, ran.stderr, std::fs::read(run.join("journal.jsonl")).unwrap()].concat()).unwrap()
+}
+
+#[test]
+fn what_a_module_calls_secret_is_in_no_output_even_as_a_number_or_in_later_tasks() {
+    let module = "from ansible.module_utils.basic import AnsibleModule
+module = AnsibleModule(argument_spec={'pin': {'type': 'raw', 'no_log': True}})
+module.exit_json(pin=module.params['pin'], text='x%sx' % module.params['pin'])
+";
+    let play = "- hosts: localhost
+  gather_facts: false
+  tasks:
+    - {unlock: {pin: '{{ item }}'}, loop: [73914628, 8264.1937, long-and-secret], register: long}
+    - debug: {msg: 'later {{ long.results[2].pin }}'}
+    - assert: {that: long.results[0].pin == 73914000 + 628}
+    - unlock: {pin: zq7}
+";
+    let all = verbose(&[("library/unlock.py", module), ("pb.yml", play)]);
+    for secret in ["73914628", "8264.1937", "long-and-secret", "zq7"] {
+        assert!(!all.contains(secret), "{secret}: {all}");
+    }
+}
+
+#[test]
+fn commands_and_modules_on_this_machine_inherit_its_path_and_locale() {
+    let module = "import os
+from ansible.module_utils.basic import AnsibleModule
+AnsibleModule(argument_spec={}).exit_json(path=os.environ['PATH'])
+";
+    let play = "- hosts: localhost
+  gather_facts: false
+  tasks:
+    - {command: printenv PATH LC_ALL, register: of_command}
+    - {own_path: , register: of_module}
+    - assert: {that: [\"of_command.stdout_lines == [of_module.path, 'C.UTF-8']\", \"of_module.path == '/usr/bin:/bin:/own/tools'\"]}
+";
+    verbose(&[("library/own_path.py", module), ("pb.yml", play)]);
+}

@@ -62,7 +62,9 @@ fn need_python<'r>(engine: &Engine<'r>) -> BTreeMap<&'r str, Need<'r>> {
                 chain.iter().any(|d| d.delegate_to.is_some()) || inner.iter().any(|d| d.connection.is_some());
             let tags: Vec<&str> = chain.iter().flat_map(|d| &d.tags).map(String::as_str).collect();
             let runs = chain.iter().all(|d| d.when.is_empty()) && engine.run.options.tags.select(&tags);
-            if !is_foreign || elsewhere || !runs || may_install {
+            let mut own_variables = inner.iter().flat_map(|d| d.vars.iter().chain(&d.params));
+            let names_python = own_variables.any(|entry| entry.key == "ansible_python_interpreter");
+            if !is_foreign || elsewhere || !runs || may_install || names_python {
                 return;
             }
             for host in &planned.hosts {
@@ -77,5 +79,5 @@ async fn has_python(engine: &Engine<'_>, host: &str, need: &Need<'_>) -> Result<
     let play_hosts = PlayHosts::of(engine, need.play, need.planned);
     let fleet = play_hosts.fleet();
     let probe = fleet.reach_once(host).await?;
-    foreign::python(&fleet, host, &probe, need.module).await.map(drop)
+    foreign::python(&fleet, &probe, need.module, engine.run.templates.ansible()).await.map(drop)
 }

@@ -119,6 +119,15 @@ try:  # since 2.21 some action plugins need a context, and leave the facts that 
 except ImportError:
     TaskContext = None
 
+try:  # since 2.19 a failure is a chain of events, and warnings reach a result through a context
+    from ansible.module_utils._internal._event_utils import format_event_brief_message
+    from ansible.utils.display import _DeferredWarningContext as WarningContext
+except ImportError:
+    try:  # since 2.21
+        from ansible._internal._display_utils import DeferredWarningContext as WarningContext
+    except ImportError:
+        WarningContext = None
+
 
 def each_string(value: Any, change: Callable[[str], str]) -> Any:
     """Apply a function to each string in a JSON value, keys left out, and those that quorate marks as data."""
@@ -140,6 +149,8 @@ def secrets_in(value: Any) -> set[str]:
         return text
 
     each_string(value, look)
+    if isinstance(value, dict):  # a number may be a secret too
+        found.update(SECRETS.intersection(str(one) for one in value.values() if isinstance(one, (int, float))))
     return found
 
 
@@ -291,7 +302,8 @@ class Helper:
         self._loader.set_basedir(request["playbook_dir"])
         AnsibleCollectionConfig.playbook_paths = [request["playbook_dir"]]  # for its collections/
         self._add(request["playbook_dir"])
-        return {"ansible": ANSIBLE_VERSION, "python": sys.version.split()[0]}
+        interpreter = constants.config.get_config_value("INTERPRETER_PYTHON")
+        return {"ansible": ANSIBLE_VERSION, "python": sys.version.split()[0], "interpreter": interpreter}
 
     def add_modules(self, request: Json) -> None:
         """Look for modules in more folders."""
@@ -393,9 +405,12 @@ class Helper:
         """Run a task: an action plugin, or a module by way of Ansible's action plugin for modules."""
         variables = self._all_variables() if request["is_plugin"] else {}
         variables.update(each_string(request["facts"], as_data))
+        if NEW_SECRETS:
+            _secret_masker.register_secret_texts(request.get("secrets", []))
         action, facts = self._action(request, variables), {}
         with contextlib.ExitStack() as stack:
             stack.callback(action.cleanup)
+            said = stack.enter_context(WarningContext(variables={})) if WarningContext else None
             if TaskContext:
                 task = TaskContext.create(task=action._task, task_vars=variables, host_name=request["host"])
                 task.pending_changes = PendingChanges()
@@ -409,10 +424,21 @@ class Helper:
         for layer in facts.values():
             result.setdefault("ansible_facts", {}).update(layer)
         if event := getattr(result.get("exception"), "event", None):
-            result.setdefault("msg", event.msg)  # since 2.19 some messages are only here
+            if not result.get("msg"):  # since 2.19 some messages are only here
+                result["msg"] = f"Task failed: Module failed: {format_event_brief_message(event)}"
+        if said:
+            deprecations = said.get_deprecation_warnings()
+            result["warnings"] = [*(result.get("warnings") or []), *said.get_warnings()]
+            result["deprecations"] = [*(result.get("deprecations") or []), *deprecations]
+            if constants.config.get_config_value("DEPRECATION_WARNINGS"):
+                CURRENT.warnings.extend(deprecation.event.msg for deprecation in deprecations)
         if result.get("rc") not in (None, 0):
             result.setdefault("failed", True)
-        return to_plain(result)
+        result = to_plain(result)
+        for key in ("warnings", "deprecations"):
+            if isinstance(said := result.get(key), list):
+                result[key] = [one for number, one in enumerate(said) if one not in said[:number]]
+        return result
 
     def _add(self, folder: str) -> None:
         """Add the plugins in a playbook's or role's folder, once."""

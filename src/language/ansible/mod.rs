@@ -349,6 +349,12 @@ impl Ansible {
         Ok((String::from_utf8_lossy(&ran.stdout).into_owned(), said))
     }
 
+    /// Returns the setting `interpreter_python`, if an ansible-core can be asked.
+    #[must_use]
+    pub fn interpreter(&self) -> Option<String> {
+        self.helper().ok()?.interpreter.clone()
+    }
+
     /// Lets the helper build what a module needs on a host, and does not wait for it.
     pub fn prepare(&self, module: &str) {
         if let Ok(helper) = self.helper() {

@@ -44,6 +44,8 @@ pub(super) struct Helper {
     numbers: AtomicU64,
     ended: Arc<AtomicBool>,
     last_words: Arc<Mutex<Vec<u8>>>,
+    /// The setting `interpreter_python`.
+    pub(super) interpreter: Option<String>,
 }
 
 /// Stops listening for an answer; a task of Ansible that still waits for the host is told that it ended.
@@ -81,13 +83,14 @@ impl Helper {
             .spawn()
             .map_err(|error| format!("{}: {error}", python.display()))?;
         let (input, output, errors) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
-        let helper = Self {
+        let mut helper = Self {
             child: Mutex::new(child),
             input: Mutex::new(input),
             ears: Ears::default(),
             numbers: AtomicU64::new(1),
             ended: Arc::default(),
             last_words: Arc::default(),
+            interpreter: None,
         };
         let (ears, ended, words) =
             (Arc::clone(&helper.ears), Arc::clone(&helper.ended), Arc::clone(&helper.last_words));
@@ -131,6 +134,7 @@ impl Helper {
         if is_older(version, OLDEST) {
             return Err(format!("ansible-core {version} is too old: {OLDEST} or later is needed"));
         }
+        helper.interpreter = answer.value.get("interpreter").and_then(Value::as_str).map(str::to_owned);
         Ok(helper)
     }
 

@@ -3,19 +3,23 @@
 //! What Ansible does beside quorate is in `ansible/`; what it wants done on the host goes over quorate's own session (`foreign/on_host.rs`). A module
 //! can stop anything, so it has the guard of an operator's command.
 
+mod interpreter;
 mod on_host;
 
 use serde_json::{Map, Value, json};
 
 use crate::ansible::{Answer, Trouble, masked};
 use crate::events::{Diff, Fault, Kind};
+use crate::inventory::{MASK, Vault};
 use crate::transport::BoxFuture;
 
 use crate::contract::row::Row;
 use crate::{Call, Failure, Module, Outcome, Stops};
-use on_host::OnHost;
+use interpreter::Wanted;
+pub(crate) use interpreter::check_python;
 #[doc(hidden)]
-pub use on_host::python;
+pub use interpreter::python;
+use on_host::OnHost;
 
 /// The table row of all modules that quorate does not have: their names contain the collection. Ansible checks their arguments when they run.
 #[doc(hidden)]
@@ -35,19 +39,17 @@ pub fn is_row(row: &Row) -> bool {
 #[doc(hidden)]
 pub fn refusal(module: &str) -> Option<&'static str> {
     const WINDOWS: [&str; 3] = ["ansible.windows.", "community.windows.", "microsoft.ad."];
-    match module {
-        "ansible.posix.synchronize" => Some("it opens a connection of its own; use `copy`, `fetch` or `unarchive`"),
-        _ if WINDOWS.iter().any(|collection| module.starts_with(collection)) => {
-            Some("quorate does not support Windows hosts")
-        }
-        _ => None,
-    }
+    let is_for_windows = WINDOWS.iter().any(|collection| module.starts_with(collection));
+    is_for_windows.then_some("quorate does not support Windows hosts")
 }
 
 struct Foreign;
 
 /// Keys of a result that Ansible uses itself, or that say again what the task said.
-const OWN_KEYS: [&str; 4] = ["invocation", "ansible_parsed", "deprecations", "warnings"];
+const OWN_KEYS: [&str; 2] = ["invocation", "ansible_parsed"];
+
+/// The length in characters from which on all output hides a secret wherever it is. A shorter one is removed from the result itself.
+const ALWAYS_HIDDEN: usize = 7;
 
 /// The key with which an action plugin says that its result is secret. The engine hides such a result.
 const NO_LOG: &str = "_ansible_no_log";
@@ -59,35 +61,78 @@ impl Module for Foreign {
             let found = ansible.find(crate::ansible::Kind::Module, call.module, &[], &[]);
             let action = found.ok().flatten().is_some_and(|found| found.action);
             call.fleet.may_stop(&Stops::Unknown).await?;
-            let host = OnHost::of(&call, ansible).await?;
-            let mut data = Map::new();
+            let mut data = interpreter::variables(&call)?;
+            let wanted = Wanted::of(&data, ansible);
+            let python = match wanted.on(call.fleet, &call.probe, call.module).await {
+                // An action plugin may run no module on the host.
+                Err(failure) if action && failure.fault == Fault::Refused => interpreter::USUAL.to_owned(),
+                found => found?,
+            };
             // quorate has found it: Ansible would take the first that exists, even one that cannot run.
-            data.insert("ansible_python_interpreter".to_owned(), host.interpreter().into());
+            data.insert(interpreter::NAMED.to_owned(), python.as_str().into());
+            let host = OnHost::of(&call, ansible, python.clone());
             if host.is_here() {
                 // Some plugins must not do to this machine what they do to others.
                 data.insert("ansible_connection".to_owned(), "local".into());
             }
             let folders: Vec<String> =
                 call.scope.folders().iter().map(|folder| folder.to_string_lossy().into_owned()).collect();
+            let mut known = KnownSecrets::default();
+            call.args.values().for_each(|value| known.look(value, call.templates.vault()));
             let task = json!({
                 "op": "action", "name": call.module, "host": call.host, "args": call.args,
                 "is_plugin": action, "facts": data, "search_path": folders, "check": call.change.is_none(), "diff": call.diff,
-                // Nothing is written to the host's log, whatever is secret in the arguments.
-                "no_log": true,
+                // A module writes its arguments to the host's log, and need not know that one of them was in a vault.
+                "no_log": known.are_there || call.fleet.task().is_none_or(|task| task.is_no_log()),
+                "secrets": known.whole,
             });
             let answer = ansible.run(task, &host).await;
             if let Some(failure) = host.lost() {
                 return Err(failure);
             }
-            outcome(&call, answer)
+            let (mut result, warnings) = result(&call, answer)?;
+            if !action {
+                remove_restricted(&mut result);
+                wanted.report(&call, &python, &mut result);
+            }
+            warn(&call, &result, warnings)?;
+            outcome(&call, result)
         })
     }
 }
 
-/// Returns what Ansible's result means.
-fn outcome(call: &Call<'_>, answer: Result<Answer, Trouble>) -> Result<Outcome, Failure> {
+/// The secrets in the arguments of a task that quorate knows.
+#[derive(Default)]
+struct KnownSecrets {
+    are_there: bool,
+    /// Those that are a whole text. Modules hide them in what they log.
+    whole: Vec<String>,
+}
+
+impl KnownSecrets {
+    fn look(&mut self, value: &Value, vault: &Vault) {
+        match value {
+            Value::Array(items) => items.iter().for_each(|item| self.look(item, vault)),
+            Value::Object(fields) => fields.values().for_each(|field| self.look(field, vault)),
+            Value::Null | Value::Bool(_) => {}
+            Value::String(_) | Value::Number(_) => {
+                let text = text(value.clone());
+                let Some(masked) = vault.masked(&text) else { return };
+                self.are_there = true;
+                self.whole.extend(Some(text).filter(|text| masked == MASK && !is_short(text)));
+            }
+        }
+    }
+}
+
+fn is_short(secret: &str) -> bool {
+    secret.trim().chars().count() < ALWAYS_HIDDEN
+}
+
+/// Returns Ansible's result and its warnings. The secrets that it names are hidden in all output from now on.
+fn result(call: &Call<'_>, answer: Result<Answer, Trouble>) -> Result<(Map<String, Value>, Vec<String>), Failure> {
     let failed = |text: String| Failure::on(Fault::Failed, call.host, text);
-    let Answer { value, warnings, secrets } = match answer {
+    let Answer { value, warnings, mut secrets } = match answer {
         Ok(answer) => answer,
         Err(Trouble::Unreachable(why)) => return Err(Failure::new(Fault::Unreachable, why)),
         // The plugin has raised an error in place of a result.
@@ -95,21 +140,41 @@ fn outcome(call: &Call<'_>, answer: Result<Answer, Trouble>) -> Result<Outcome, 
             return Err(failed(trouble.to_string()).registered_as(format!("Task failed: {trouble}")).unjudged());
         }
     };
+    secrets.iter().for_each(|secret| call.templates.vault().hide_text(secret));
+    secrets.retain(|secret| is_short(secret));
     let Value::Object(mut result) = without(value, &secrets) else { return Err(failed("no result".to_owned())) };
-    let is_secret = result.get(NO_LOG).is_some_and(|value| !value.is_null() && value != false);
-    let deprecations = result.shift_remove("deprecations").filter(|all| all.get(0).is_some());
+    result.retain(|key, value| match key.as_str() {
+        NO_LOG => !value.is_null() && *value != false,
+        "warnings" | "deprecations" => value.as_array().is_some_and(|items| !items.is_empty()),
+        key => !key.starts_with("_ansible_") && !OWN_KEYS.contains(&key),
+    });
+    Ok((result, warnings.into_iter().map(|text| masked(text, &secrets)).collect()))
+}
+
+/// Removes what a host must not say: which programs run modules, and whether its result is shown.
+fn remove_restricted(result: &mut Map<String, Value>) {
+    result.shift_remove(NO_LOG);
+    if let Some(Value::Object(facts)) = result.get_mut("ansible_facts") {
+        let is_discovered = |name: &str| name.trim_start_matches("ansible_").starts_with("discovered_interpreter_");
+        facts.retain(|name, _| !interpreter::is_interpreter(name) && !is_discovered(name));
+    }
+}
+
+/// Shows each warning of the result and of Ansible itself once.
+fn warn(call: &Call<'_>, result: &Map<String, Value>, of_ansible: Vec<String>) -> Result<(), Failure> {
     let own = result.get("warnings").and_then(Value::as_array).into_iter().flatten().filter_map(said);
     let mut said: Vec<String> = Vec::new();
-    for text in warnings.into_iter().map(|text| masked(text, &secrets)).chain(own) {
+    for text in of_ansible.into_iter().chain(own) {
         if !said.contains(&text) {
             (call.say)(Kind::Warning { text: format!("{}: {text}", call.host) })?;
             said.push(text);
         }
     }
-    result.retain(|key, _| !key.starts_with("_ansible_") && !OWN_KEYS.contains(&key.as_str()));
-    result.extend((!said.is_empty()).then(|| ("warnings".to_owned(), Value::from(said))));
-    result.extend(deprecations.map(|all| ("deprecations".to_owned(), all)));
-    result.extend(is_secret.then(|| (NO_LOG.to_owned(), Value::from(true))));
+    Ok(())
+}
+
+/// Returns what Ansible's result means.
+fn outcome(call: &Call<'_>, mut result: Map<String, Value>) -> Result<Outcome, Failure> {
     let diff = result.get("diff").map(diffs).unwrap_or_default();
     let flag = |result: &mut Map<String, Value>, key: &str| {
         result.shift_remove(key).as_ref().and_then(crate::contract::arguments::boolean).unwrap_or(false)
@@ -140,11 +205,12 @@ fn said(warning: &Value) -> Option<String> {
     warning.as_str().or(inner.and_then(Value::as_str)).map(ToOwned::to_owned)
 }
 
-/// Masks secrets in all texts of a value.
+/// Masks secrets in all texts of a value, and numbers that are secrets.
 fn without(value: Value, secrets: &[String]) -> Value {
     match value {
         _ if secrets.is_empty() => value,
         Value::String(text) => Value::String(masked(text, secrets)),
+        Value::Number(number) if secrets.contains(&number.to_string()) => masked(number.to_string(), secrets).into(),
         Value::Array(items) => items.into_iter().map(|item| without(item, secrets)).collect(),
         Value::Object(fields) => fields.into_iter().map(|(key, value)| (key, without(value, secrets))).collect(),
         other => other,

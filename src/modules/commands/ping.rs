@@ -1,7 +1,8 @@
 //! `ping`: checks that a host is reachable, accepts the login, and runs a command.
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
+use crate::commands::foreign::check_python;
 use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::events::Fault;
 use crate::transport::BoxFuture;
@@ -30,7 +31,7 @@ impl Module for Ping {
                 let failure = Failure::new(Fault::Failed, "ping fails as `data: crash` asks it to");
                 return Err(failure.registered_as("Task failed: Module failed: boom"));
             }
-            let mut result = Map::new();
+            let mut result = check_python(&call).await?;
             result.insert("ping".to_owned(), Value::from(call.text("data").unwrap_or_default()));
             Ok(Outcome { result, ..Outcome::default() })
         })

@@ -13,42 +13,15 @@ use crate::events::Fault;
 use crate::playbook::{Scope, unrendered};
 use crate::remote::{Attributes, Change, Probe, Python, PythonModule, Ran, RemotePath, RunOptions};
 use crate::transport::Target;
-use crate::{Call, Failure, Fleet, refused};
-
-/// Looks for a Python of the host that Ansible's modules can run with; `$@` names those to try. Prints its path.
-const FIND: &str = r#"
-for name; do
-    path=$(command -v "$name") || continue
-    "$path" -c 'import sys; sys.exit(sys.version_info < (3, 8))' </dev/null >/dev/null 2>&1 || continue
-    printf '%s' "$path"
-    exit 0
-done
-exit 1
-"#;
-
-/// Where a Python may be: that of the distribution first, since its packages have the modules that Ansible's need.
-const PYTHONS: [&str; 11] = [
-    "/usr/bin/python3",
-    "/usr/libexec/platform-python",
-    "python3",
-    "python3.14",
-    "python3.13",
-    "python3.12",
-    "python3.11",
-    "python3.10",
-    "python3.9",
-    "python3.8",
-    "/usr/local/bin/python3",
-];
+use crate::{Call, Failure, refused};
 
 /// The most that is copied from a host or to it at once.
 const LARGEST: u64 = 1 << 30;
 
-/// The Pythons that run on hosts and are idle, and where each host has its own.
+/// The Pythons that run on hosts and are idle.
 #[derive(Default)]
 struct Pythons {
     idle: Mutex<HashMap<String, Vec<Python>>>,
-    found: Mutex<HashMap<String, String>>,
 }
 
 /// The host of a task.
@@ -65,23 +38,11 @@ pub(super) struct OnHost<'c> {
 }
 
 impl<'c> OnHost<'c> {
-    /// Finds the host's Python.
-    ///
-    /// # Errors
-    /// When it has none.
-    pub(super) async fn of(call: &'c Call<'_>, ansible: &'c Ansible) -> Result<Self, Failure> {
+    /// Returns the host of a call, whose modules run with this Python.
+    pub(super) fn of(call: &'c Call<'_>, ansible: &'c Ansible, interpreter: String) -> Self {
         let pythons = call.fleet.kept().of::<Pythons>();
-        // A delegated task runs on another host than the one it works for.
-        let interpreter = python(call.fleet, call.probe.host().name(), &call.probe, call.module).await?;
-        let name = call.host;
-        let change = call.change.as_ref();
-        let lost = Mutex::default();
-        Ok(Self { name, scope: call.scope, probe: &call.probe, change, ansible, pythons, interpreter, lost })
-    }
-
-    /// The path of the host's Python.
-    pub(super) fn interpreter(&self) -> &str {
-        &self.interpreter
+        let (name, change, lost) = (call.host, call.change.as_ref(), Mutex::default());
+        Self { name, scope: call.scope, probe: &call.probe, change, ansible, pythons, interpreter, lost }
     }
 
     /// Whether the host is this machine.
@@ -134,7 +95,10 @@ impl<'c> OnHost<'c> {
             };
             match python.run(probe, &module, data.as_deref(), LONGEST).await? {
                 Some(ran) => {
-                    self.pythons.idle.lock().entry(key).or_default().push(python);
+                    // One with a mark serves only its own task.
+                    if !probe.host().has_mark() {
+                        self.pythons.idle.lock().entry(key).or_default().push(python);
+                    }
                     return Ok(ran);
                 }
                 None if is_new => {
@@ -195,28 +159,4 @@ impl Host for OnHost<'_> {
     fn variables(&self, host: Option<&str>) -> Option<Variables> {
         host.map_or_else(|| Some(unrendered(self.scope)), |host| self.scope.of_host(host))
     }
-}
-
-/// Returns the host's Python: the one that `ansible_python_interpreter` names, or the first that works.
-///
-/// # Errors
-/// When it has none that the module can run with.
-#[doc(hidden)]
-pub async fn python(fleet: &dyn Fleet, host: &str, probe: &Probe, module: &str) -> Result<String, Failure> {
-    let pythons = fleet.kept().of::<Pythons>();
-    let named = fleet.var(host, "ansible_python_interpreter");
-    let named = named.as_ref().and_then(serde_json::Value::as_str).filter(|name| !name.starts_with("auto"));
-    let key = format!("{} {}", probe.host().place(), named.unwrap_or_default());
-    if let Some(known) = pythons.found.lock().get(&key) {
-        return Ok(known.clone());
-    }
-    let names = named.map_or_else(|| PYTHONS.to_vec(), |name| vec![name]);
-    let ran = probe.script("find Python", FIND, &names, None).await?;
-    if !ran.success() {
-        let which = named.map_or_else(|| "the host has no Python".to_owned(), |name| format!("`{name}` is no Python"));
-        return Err(refused(host, format!("{which} 3.8 or later, which `{module}` needs: install python3")));
-    }
-    let path = String::from_utf8_lossy(&ran.stdout).into_owned();
-    pythons.found.lock().insert(key, path.clone());
-    Ok(path)
 }
