@@ -7,6 +7,7 @@ mod disks;
 mod distribution;
 mod hardware;
 mod managers;
+mod modules;
 mod mounts;
 mod network;
 mod own_facts;
@@ -29,7 +30,8 @@ use crate::remote::RunOptions;
 use crate::transport::BoxFuture;
 
 use crate::contract::arguments::is_template;
-use crate::contract::row::{Argument, CheckMode, Retry, Row, Shape};
+use crate::contract::row::{Argument, CheckMode, Retry, Row, Shape, joined};
+use crate::writing::results::Warnings;
 use crate::{Call, Failure, Module, Outcome};
 use texts::HostTexts;
 
@@ -44,7 +46,7 @@ const PREFIX: &str = "ansible_";
 /// A fact that has no prefix.
 const WITHOUT_PREFIX: &str = "discovered_interpreter_python";
 
-const ARGUMENTS: &[Argument] = &[
+const ARGUMENTS: [Argument; 4] = [
     Argument::new(
         "gather_subset",
         Shape::List,
@@ -66,11 +68,18 @@ const ARGUMENTS: &[Argument] = &[
 pub const ROW: Row = row("setup", "gathers facts about a host, such as ansible_os_family");
 
 /// The table row of `gather_facts`, which plays call themselves.
-pub const GATHER: Row = row("gather_facts", "gathers facts when a play begins; same as setup");
+pub const GATHER: Row = Row {
+    arguments: &joined::<5>(
+        &ARGUMENTS,
+        &[Argument::new("parallel", Shape::Bool, "has no effect: modules run one after the other")],
+    ),
+    module: Some(&Gather),
+    ..row("gather_facts", "gathers facts when a play begins, with setup or the modules in `ansible_facts_modules`")
+};
 
 const fn row(name: &'static str, doc: &'static str) -> Row {
     Row {
-        arguments: ARGUMENTS,
+        arguments: &ARGUMENTS,
         returns: &[("ansible_facts", "the facts, which are also variables of the host")],
         facts: &[WITHOUT_PREFIX],
         check: CheckMode::Runs,
@@ -92,6 +101,14 @@ fn misspelt(args: &Node, _: &Path) -> Vec<Problem> {
     node.as_sequence().unwrap_or(std::slice::from_ref(node)).iter().filter_map(wrong).collect()
 }
 
+struct Gather;
+
+impl Module for Gather {
+    fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
+        Box::pin(modules::gather(call, &Setup))
+    }
+}
+
 struct Setup;
 
 impl Module for Setup {
@@ -99,7 +116,11 @@ impl Module for Setup {
         Box::pin(async move {
             let wanted = words(&call, "gather_subset");
             let groups = subset::chosen(wanted.iter().copied());
-            let groups = groups.map_err(|why| Failure::new(Fault::Failed, format!("gather_subset: {why}")))?;
+            let groups = groups.map_err(|why| {
+                let name = subset::unknown(&wanted).unwrap_or_default();
+                Failure::new(Fault::Failed, format!("gather_subset: {why}"))
+                    .registered_as(format!("Bad subset '{name}' given to Ansible."))
+            })?;
             let limit = call.args.get("gather_timeout").and_then(Value::as_u64).unwrap_or_default().max(1);
             let seconds = limit.to_string();
             let parts: BTreeSet<&str> = groups.iter().flat_map(|group| group.parts).copied().collect();
@@ -118,7 +139,9 @@ impl Module for Setup {
                 facts.retain(|name, _| patterns.iter().any(|pattern| is_meant(pattern, name)));
             }
             let result = Map::from_iter([("ansible_facts".to_owned(), Value::Object(facts))]);
-            Ok(Outcome { result, ..Outcome::default() })
+            let mut warnings = Warnings::default();
+            own_facts::troubles(&host).try_for_each(|text| warnings.add(&call, text))?;
+            warnings.attach(Ok(Outcome { result, ..Outcome::default() }))
         })
     }
 }

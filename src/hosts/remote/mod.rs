@@ -33,6 +33,8 @@ pub use lock::{Fence, Held, Holder, Lock, Renewed};
 pub use path::RemotePath;
 pub(in crate::remote) use probe::check_unit_name;
 pub use probe::http::{HttpError, HttpErrorKind, HttpRequest, HttpResponse, Scheme, Sink as HttpSink, Tls};
+#[doc(hidden)]
+pub use probe::http::{HttpProxy, HttpRoute, ServerCheck};
 pub use probe::python::{Python, PythonModule};
 #[doc(hidden)]
 pub use probe::{Apart, Coming, Pending, PendingKind, Rights, Runtime};

@@ -56,6 +56,11 @@ impl Pattern {
         })
     }
 
+    /// Returns the names of the groups that have one.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.capture_names().flatten()
+    }
+
     /// Whether the pattern matches anywhere in the text.
     ///
     /// # Errors

@@ -6,14 +6,17 @@ use crate::commands::stops;
 use crate::contract::arguments::FREE_FORM;
 use crate::contract::row::{Argument, Row, Shape, joined};
 use crate::events::{Fault, Kind};
+use crate::playbook::template::text_of;
 use crate::remote::{Ran, RemotePath, RunOptions};
 use crate::transport::BoxFuture;
+use crate::writing::attributes::remote_path;
 use crate::writing::host_paths::expanded;
+use crate::writing::results::Warnings;
 use crate::{Call, Failure, Module, Outcome, Script};
 
 /// The `key=value` words of free-form text that are arguments.
 pub(crate) const WORDS: &[&str] =
-    &["chdir", "creates", "removes", "stdin", "stdin_add_newline", "strip_empty_ends", "warn"];
+    &["chdir", "creates", "executable", "removes", "stdin", "stdin_add_newline", "strip_empty_ends", "warn"];
 
 const CREATES: Argument = Argument::new("creates", Shape::Path, "a path or glob pattern; if it exists, nothing is run");
 const REMOVES: Argument =
@@ -46,11 +49,12 @@ pub(crate) const LONGEST: std::time::Duration = std::time::Duration::from_secs(2
 
 /// The table row of `command`.
 pub const ROW: Row = Row {
-    arguments: &joined::<10>(
+    arguments: &joined::<11>(
         &[
             Argument::new("expand_argument_vars", Shape::Bool, "expand the host's `$VARIABLES` and `~`").default("yes"),
             Argument::new("cmd", Shape::Text, "the command line; split into words as in a shell, but not run by one"),
             Argument::new("argv", Shape::List, "the program and its arguments, as a list"),
+            Argument::new("executable", Shape::Text, "has no effect but a warning; `shell` takes it"),
         ],
         &SHARED,
     ),
@@ -75,24 +79,31 @@ impl Module for Command {
             }
             let shown = argv.iter().map(|word| Value::from(word.as_str())).collect();
             let argv = if call.flag("expand_argument_vars") { expanded(&call.probe, argv).await? } else { argv };
-            perform(call, shown, What::Program(argv)).await
+            let mut warnings = Warnings::default();
+            if let Some(shell) = call.text("executable").filter(|shell| !shell.is_empty()) {
+                let text = format!(
+                    "`executable` is no longer supported with `command`, so {shell} is not used; use the module `shell`"
+                );
+                warnings.add_once(&call, "executable", text)?;
+            }
+            warnings.attach(perform(call, shown, What::Program(argv)).await)
         })
     }
 }
 
-fn argv(call: &Call<'_>) -> Result<Vec<String>, Failure> {
+/// Returns the program and its arguments, from `argv` or else from the command line.
+pub(crate) fn argv(call: &Call<'_>) -> Result<Vec<String>, Failure> {
     if let Some(Value::Array(words)) = call.args.get("argv") {
-        let word = |value: &Value| value.as_str().map_or_else(|| value.to_string(), ToOwned::to_owned);
-        return Ok(words.iter().map(word).collect());
+        return Ok(words.iter().map(text_of).collect());
     }
     let line = line(call)?;
-    shlex::split(&line).ok_or_else(|| Failure::new(Fault::Failed, format!("command: unclosed quote in `{line}`")))
+    shlex::split(line.trim()).ok_or_else(|| Failure::new(Fault::Failed, format!("command: unclosed quote in `{line}`")))
 }
 
 /// Returns the command line from the free-form text or `cmd`.
 pub(crate) fn line(call: &Call<'_>) -> Result<String, Failure> {
     match call.args.get(FREE_FORM).or_else(|| call.args.get("cmd")) {
-        Some(Value::String(text)) => Ok(text.trim().to_owned()),
+        Some(Value::String(text)) => Ok(text.clone()),
         Some(Value::Number(number)) => Ok(number.to_string()),
         Some(Value::Bool(b)) => Ok(b.to_string()),
         _ => Err(Failure::new(Fault::Failed, "no command was given")),
@@ -146,7 +157,10 @@ pub(crate) async fn perform(call: Call<'_>, shown: Value, what: What) -> Result<
         return call.unforeseen(reason, result);
     };
     let stdin = stdin(&call);
-    let chdir = path(&call, "chdir")?;
+    let chdir = match remote_path(&call, "chdir")? {
+        Some(folder) => Some(real_folder(&call, &folder, &shown).await?),
+        None => None,
+    };
     let options = RunOptions { stdin, chdir, deadline: Some(LONGEST), alone: true, ..RunOptions::default() };
     let began = jiff::Zoned::now();
     let clock = std::time::Instant::now();
@@ -158,12 +172,14 @@ pub(crate) async fn perform(call: Call<'_>, shown: Value, what: What) -> Result<
         let text = format!("{}: the command printed more than 1 MiB; the middle of its output was dropped", call.host);
         (call.say)(Kind::Warning { text })?;
     }
-    let mut result = output(&call, shown, &ran);
-    if let (What::Program(argv), Some(Value::String(text))) = (&what, result.get_mut("stderr"))
-        && let Some(why) = not_run(argv, ran.rc, text)
+    if let What::Program(argv) = &what
+        && let Some(why) = not_run(argv, ran.rc, String::from_utf8_lossy(&ran.stderr).trim_end())
     {
-        *text = why;
+        // Ansible returns the number of the error: ENOENT or EACCES.
+        let result = result(shown, if ran.rc == 127 { 2 } else { 13 }, "", "");
+        return Err(Failure::new(Fault::Failed, why).with(result).registered_as("Error executing command."));
     }
+    let mut result = output(&call, shown, &ran);
     let time = |time: jiff::Zoned| Value::from(time.strftime("%Y-%m-%d %H:%M:%S%.6f").to_string());
     let took = clock.elapsed();
     let minutes = took.as_secs() / 60;
@@ -181,12 +197,12 @@ pub(crate) async fn perform(call: Call<'_>, shown: Value, what: What) -> Result<
 
 /// Returns the reason why the command need not run, if there is one.
 async fn needless(call: &Call<'_>) -> Result<Option<String>, Failure> {
-    if let Some(path) = path(call, "creates")?
+    if let Some(path) = remote_path(call, "creates")?
         && call.probe.is_there(&path).await?
     {
         return Ok(Some(format!("{path} exists")));
     }
-    if let Some(path) = path(call, "removes")?
+    if let Some(path) = remote_path(call, "removes")?
         && !call.probe.is_there(&path).await?
     {
         return Ok(Some(format!("{path} does not exist")));
@@ -194,18 +210,23 @@ async fn needless(call: &Call<'_>) -> Result<Option<String>, Failure> {
     Ok(None)
 }
 
-fn path(call: &Call<'_>, name: &str) -> Result<Option<RemotePath>, Failure> {
-    let Some(text) = call.text(name) else { return Ok(None) };
-    match RemotePath::from_absolute(text) {
-        Some(path) => Ok(Some(path)),
-        None => {
-            Err(Failure::new(Fault::Failed, format!("`{name}` must be an absolute path without `..`, not `{text}`")))
-        }
+/// Returns the folder with every link in it followed, which is what `$PWD` has under Ansible.
+async fn real_folder(call: &Call<'_>, folder: &RemotePath, shown: &Value) -> Result<RemotePath, Failure> {
+    let ran =
+        call.probe.script(&format!("enter {folder}"), r#"cd -P -- "$1" && pwd -P"#, &[folder.as_str()], None).await?;
+    if ran.success() {
+        let real = RemotePath::from_absolute(String::from_utf8_lossy(&ran.stdout).trim_end_matches('\n'));
+        return Ok(real.unwrap_or_else(|| folder.clone()));
     }
+    let mut result = result(shown.clone(), 0, "", "");
+    result.insert("rc".to_owned(), Value::Null);
+    let failure =
+        Failure::on(Fault::Failed, call.host, format!("chdir: cannot enter {folder}; the command was not run"));
+    Err(failure.with(result).registered_as("Unable to change directory before execution."))
 }
 
 fn stdin(call: &Call<'_>) -> Option<Vec<u8>> {
-    let mut text = call.text("stdin")?.to_owned();
+    let mut text = call.text("stdin").filter(|text| !text.is_empty())?.to_owned();
     if call.flag("stdin_add_newline") {
         text.push('\n');
     }
@@ -245,6 +266,7 @@ fn result(shown: Value, rc: i32, stdout: &str, stderr: &str) -> Map<String, Valu
     result.insert("stdout".to_owned(), Value::from(stdout));
     result.insert("stderr".to_owned(), Value::from(stderr));
     result.insert("msg".to_owned(), Value::from(""));
+    result.extend(["start", "end", "delta"].map(|name| (name.to_owned(), Value::Null)));
     result
 }
 

@@ -1,7 +1,7 @@
 //! `get_url`: downloads a file to a host. The host's own network is used, and nothing has to be installed there: quorate speaks HTTP itself, through a
 //! tunnel of the session, keeps the file in a temporary one on the control machine, and uploads it.
 //!
-//! Differs from Ansible: see `web` for certificates, proxies and passwords; FTP is not supported; a diff is shown for small texts.
+//! Differs from Ansible: see `web` for certificates and passwords; FTP is not supported; a diff is shown for small texts.
 
 use std::time::Instant;
 

@@ -1,5 +1,6 @@
 //! Modules that run commands, use the network, or wait for it.
 
+pub(crate) mod by_name;
 pub mod command;
 #[doc(hidden)]
 pub mod foreign;

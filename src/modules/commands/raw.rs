@@ -9,17 +9,19 @@ use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::events::{Fault, Kind};
 use crate::remote::{Ran, RunOptions};
 use crate::transport::BoxFuture;
+use crate::writing::results::warn_once;
 use crate::{Call, Failure, Module, Outcome, Script};
 
-const ALWAYS: &str = "`raw` always runs the command, as it is; use `command` or `shell`";
+/// Arguments of `command` that Ansible accepts here, and ignores.
+const IGNORED: [&str; 3] = ["chdir", "creates", "removes"];
 
 /// The table row of `raw`.
 pub const ROW: Row = Row {
     arguments: &[
         Argument::new("executable", Shape::Path, "the shell to use instead of /bin/sh"),
-        Argument::new("creates", Shape::Path, "a path; if it exists, nothing is run").refused(ALWAYS),
-        Argument::new("removes", Shape::Path, "a path; if it does not exist, nothing is run").refused(ALWAYS),
-        Argument::new("chdir", Shape::Path, "the working directory").refused(ALWAYS),
+        Argument::new("creates", Shape::Text, "has no effect but a warning"),
+        Argument::new("removes", Shape::Text, "has no effect but a warning"),
+        Argument::new("chdir", Shape::Text, "has no effect but a warning"),
     ],
     one_of: &[(&[FREE_FORM], true)],
     free_form: Some(&["executable", "creates", "removes", "chdir"]),
@@ -44,14 +46,19 @@ impl Module for Raw {
                 Some(other) => other.to_string(),
                 None => return Err(Failure::new(Fault::Failed, "raw: no command was given")),
             };
-            let own_shell = call.text("executable").is_some_and(|shell| !stops::is_of_system(shell));
+            for name in IGNORED.into_iter().filter(|name| call.args.contains_key(*name)) {
+                warn_once(&call, name, &format!("`raw` ignores `{name}`, as in Ansible; use `command` or `shell`"))?;
+            }
+            // `executable=` with nothing behind it asks for the usual shell.
+            let executable = call.text("executable").filter(|shell| !shell.is_empty());
+            let own_shell = executable.is_some_and(|shell| !stops::is_of_system(shell));
             let plainly = stops::by_line(&line).with_variables(own_shell || call.probe.host().has_variables());
             for stops in plainly.stops() {
                 call.fleet.may_run(&stops, Script { text: &line, folder: None }).await?;
             }
             let Some(change) = &call.change else { return Ok(Outcome::default()) };
             let options = RunOptions { deadline: Some(LONGEST), alone: true, ..RunOptions::default() };
-            let ran = change.shell(&line, call.text("executable"), options).await?;
+            let ran = change.shell(&line, executable, options).await?;
             ended(&call, &ran)
         })
     }

@@ -9,7 +9,7 @@ use crate::contract::row::{Argument, NamedBy, RoleFile, Row, Shape};
 use crate::events::Fault;
 use crate::files::copy;
 use crate::inventory::{Node, Problem};
-use crate::remote::{Attributes, RemotePath, RunOptions};
+use crate::remote::{Attributes, Change, RemotePath, RunOptions};
 use crate::transport::BoxFuture;
 use crate::writing::attributes::{check_written, remote_path};
 use crate::writing::deliver::Content;
@@ -41,6 +41,22 @@ pub const ROW: Row = Row {
     module: Some(&Script),
     ..Row::new("script", "copies a local script to the host and runs it there")
 };
+
+/// Creates a folder with the name `$1` that only its owner can enter, and prints its path. Hardened hosts mount /tmp with `noexec`, so it is in the first
+/// place where programs may run. If there is none, an `executable` can still read the script.
+const MAKE_FOLDER: &str = r#"
+umask 077
+for place in /tmp "${HOME:-/}" /var/tmp /run /dev/shm; do
+    folder=$place/$1
+    case $place in /?*) mkdir -- "$folder" 2>/dev/null || continue ;; *) continue ;; esac
+    if true > "$folder/x" && chmod 700 -- "$folder/x" && [ -x "$folder/x" ]; then
+        rm -f -- "$folder/x" && printf %s "$folder"
+        exit
+    fi
+    rm -rf -- "$folder"
+done
+mkdir -- "/tmp/$1" && printf %s "/tmp/$1"
+"#;
 
 struct Script;
 
@@ -74,14 +90,17 @@ impl Module for Script {
                 let reason = "Check mode is not supported for this task.";
                 return call.unforeseen(reason, Outcome::skipped(reason).result);
             };
-            let folder = RemotePath::root().join("tmp").join(&format!("quorate-script-{}", ulid::Ulid::generate()));
-            let file = source.file_name().and_then(|name| name.to_str()).and_then(|name| folder.child(name));
-            let file = file.ok_or_else(|| wrong(format!("{} has no valid name for a file", source.display())))?;
+            let name = source
+                .file_name()
+                .and_then(|name| name.to_str())
+                .filter(|name| RemotePath::root().child(name).is_some());
+            let name = name.ok_or_else(|| wrong(format!("{} has no valid name for a file", source.display())))?;
+            let folder = make_folder(change).await?;
+            let file = folder.join(name);
             let quoted = shlex::try_quote(file.as_str()).map_err(|error| wrong(error.to_string()))?;
             let executable = call.text("executable").map(|program| format!("{program} ")).unwrap_or_default();
             let command = format!("{executable}{quoted}{rest}");
             let only_we = Attributes { mode: Some(0o700), ..Attributes::default() };
-            change.mkdir(&folder, &only_we, false).await?;
             let mut ran = content.put(change, &file, &only_we).await.map(|_| None);
             if ran.is_ok() {
                 let options = RunOptions { chdir, deadline: Some(LONGEST), alone: true, ..RunOptions::default() };
@@ -94,6 +113,13 @@ impl Module for Script {
             Ok(done)
         })
     }
+}
+
+async fn make_folder(change: &Change) -> Result<RemotePath, Failure> {
+    let act = "create a folder for the script";
+    let ran = change.script(act, MAKE_FOLDER, &[&format!("quorate-script-{}", ulid::Ulid::generate())], None).await?;
+    let folder = RemotePath::from_absolute(&String::from_utf8_lossy(&ran.stdout)).filter(|_| ran.success());
+    folder.ok_or_else(|| Failure::on(Fault::Failed, change.name(), format!("{act}: {}", ran.words())))
 }
 
 /// Returns the text of a script, as far as it is read for the guard; nothing for a compiled program.
@@ -163,5 +189,16 @@ mod tests {
         let path = out.strip_suffix(" a  b /usr\n").unwrap();
         assert!(!std::path::Path::new(path).parent().unwrap().exists(), "{path}");
         assert_eq!(bench.preflight(&ROW, "{cmd: none.sh x}").len(), 1);
+    }
+
+    #[tokio::test]
+    async fn a_script_runs_elsewhere_if_no_program_may_run_in_tmp() {
+        let bench = Bench::new();
+        bench.file("files/where.sh", "#!/bin/sh\necho \"$0\"\n");
+        // For `test -x`, a file that does not get its mode is like one on a file system with `noexec`.
+        bench.program("chmod", "#!/bin/sh\ncase $3 in /tmp/*) ;; *) exec /bin/chmod \"$@\" ;; esac\n");
+        let done = bench.ok(&ROW, "{cmd: where.sh}").await;
+        let path = std::path::Path::new(done.result["stdout"].as_str().unwrap().trim_end());
+        assert!(!path.starts_with("/tmp") && !path.parent().unwrap().exists(), "{path:?}");
     }
 }

@@ -2,26 +2,25 @@
 
 use serde_json::Value;
 
-use crate::commands::command::{RETURNS, SHARED, What, line, perform};
+use crate::commands::by_name::text_variable;
+use crate::commands::command::{RETURNS, SHARED, WORDS, What, argv, line, perform};
 use crate::contract::arguments::FREE_FORM;
 use crate::contract::row::{Argument, Row, Shape, joined};
+use crate::events::Fault;
 use crate::transport::BoxFuture;
 use crate::{Call, Failure, Module, Outcome};
 
-/// The `key=value` words of free-form text that are arguments.
-const WORDS: &[&str] =
-    &["chdir", "creates", "executable", "removes", "stdin", "stdin_add_newline", "strip_empty_ends", "warn"];
-
 /// The table row of `shell`.
 pub const ROW: Row = Row {
-    arguments: &joined::<9>(
+    arguments: &joined::<10>(
         &[
             Argument::new("cmd", Shape::Text, "the command line"),
-            Argument::new("executable", Shape::Path, "the shell to use instead of /bin/sh"),
+            Argument::new("argv", Shape::List, "the words of the command line, which are quoted for the shell"),
+            Argument::new("executable", Shape::Path, "the shell; by default `ansible_shell_executable`, else /bin/sh"),
         ],
         &SHARED,
     ),
-    one_of: &[(&[FREE_FORM, "cmd"], true)],
+    one_of: &[(&[FREE_FORM, "cmd", "argv"], true)],
     free_form: Some(WORDS),
     returns: RETURNS,
     module: Some(&Shell),
@@ -33,9 +32,22 @@ struct Shell;
 impl Module for Shell {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let line = line(&call)?;
-            let executable = call.text("executable").map(ToOwned::to_owned);
-            perform(call, Value::from(line.as_str()), What::Shell(line, executable)).await
+            let (shown, line) = if call.args.contains_key("argv") {
+                let words = argv(&call)?;
+                let line = shlex::try_join(words.iter().map(String::as_str));
+                (
+                    Value::from(words.as_slice()),
+                    line.map_err(|error| Failure::new(Fault::Failed, format!("shell: {error}")))?,
+                )
+            } else {
+                let line = line(&call)?;
+                (Value::from(line.as_str()), line.trim().to_owned())
+            };
+            let executable = match call.text("executable").filter(|shell| !shell.is_empty()) {
+                Some(shell) => Some(shell.to_owned()),
+                None => text_variable(&call, "ansible_shell_executable")?,
+            };
+            perform(call, shown, What::Shell(line, executable)).await
         })
     }
 }

@@ -1,6 +1,6 @@
 //! `uri`: sends one HTTP request through the session's tunnel to an address that the host can reach; the host needs neither curl nor Python.
 //!
-//! Differs from Ansible: see `web` for certificates, proxies and passwords; `ca_path` is a file of the control machine; the user who logs in must be
+//! Differs from Ansible: see `web` for certificates and passwords; `ca_path` is a file of the control machine; the user who logs in must be
 //! allowed to use the `unix_socket`, even with `become`; a response without `dest` is at most 16 MiB, and a file that is sent 256 MiB; headers with the
 //! name of one of Ansible's own return values are left out of the result; texts in other character sets than UTF-8 and Latin-1 are read as UTF-8.
 

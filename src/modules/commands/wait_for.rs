@@ -2,24 +2,26 @@
 //!
 //! A port is probed as the host itself would reach it, through a tunnel in the session: nothing is needed on the host.
 //!
-//! Differs from Ansible: no `drained` and no `active_connection_states`, which read the kernel's table of connections;
-//! `search_regex` searches the first 16 MiB of a file and the first 64 KiB that a port sends, in the syntax of Rust's
-//! `regex` (no look-around, no back-references); a request to stop the run ends the wait.
+//! Differs from Ansible: `search_regex` searches the last 16 MiB of a file and the first 64 KiB that a port sends; a request to stop the run ends the
+//! wait.
+
+mod connections;
 
 use std::time::{Duration, Instant};
 
-use regex::bytes::Regex;
 use serde_json::{Map, Value};
 
-use crate::events::{Cause, Fault};
+use crate::events::Fault;
 use crate::inventory::{Node, Problem};
-use crate::remote::{RemoteError, RemotePath};
+use crate::playbook::patterns::{Flags, Pattern};
+use crate::remote::{RemotePath, RunOptions};
 use crate::transport::BoxFuture;
 
 use crate::contract::arguments::is_template;
 use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::writing::attributes::{check_written, remote_path};
 use crate::{Call, Failure, Module, Outcome};
+use connections::Connections;
 
 /// The interval at which a longer sleep checks whether the run was asked to stop.
 const GLANCE: Duration = Duration::from_millis(200);
@@ -35,7 +37,7 @@ pub const ROW: Row = Row {
         Argument::new("port", Shape::Int, "the TCP port"),
         Argument::new("path", Shape::Path, "the path on the host"),
         Argument::new("state", Shape::Text, "the state to wait for")
-            .choices(&["started", "present", "stopped", "absent"])
+            .choices(&["started", "present", "stopped", "absent", "drained"])
             .default("started"),
         Argument::new("search_regex", Shape::Text, "wait until the file or the port's output matches"),
         Argument::new("timeout", Shape::Int, "the maximum wait in seconds; without a port or a path, how long to wait")
@@ -43,6 +45,9 @@ pub const ROW: Row = Row {
         Argument::new("delay", Shape::Int, "seconds before the first check").default("0"),
         Argument::new("sleep", Shape::Int, "seconds between checks").default("1"),
         Argument::new("connect_timeout", Shape::Int, "seconds per connection attempt").default("5"),
+        Argument::new("active_connection_states", Shape::List, "for `drained`: the states of connections that count")
+            .default("ESTABLISHED,FIN_WAIT1,FIN_WAIT2,SYN_RECV,SYN_SENT,TIME_WAIT"),
+        Argument::new("exclude_hosts", Shape::List, "for `drained`: the clients whose connections do not count"),
         Argument::new("msg", Shape::Text, "the message on a timeout"),
     ],
     one_of: &[(&["port", "path"], false)],
@@ -68,7 +73,9 @@ struct Wait<'a> {
     path: Option<RemotePath>,
     /// Whether the port or path must be there, or must not.
     there: bool,
-    search: Option<Regex>,
+    search: Option<Pattern>,
+    /// The connections that must end, for `drained`.
+    connections: Option<Connections>,
     host: &'a str,
     connect: Duration,
 }
@@ -78,12 +85,12 @@ impl Module for WaitFor {
         Box::pin(async move {
             let began = Instant::now();
             let timeout = seconds(&call, "timeout")?;
-            let wait = Wait::of(&call)?;
+            let wait = Wait::of(&call).await?;
+            doze(&call, seconds(&call, "delay")?).await?;
             if wait.port.is_none() && wait.path.is_none() {
                 doze(&call, timeout).await?;
                 return Ok(Outcome { result: answer(&call, began), ..Outcome::default() });
             }
-            doze(&call, seconds(&call, "delay")?).await?;
             let pause = seconds(&call, "sleep")?.max(GLANCE);
             loop {
                 let left = timeout.saturating_sub(began.elapsed());
@@ -94,8 +101,8 @@ impl Module for WaitFor {
                 }
                 let left = timeout.saturating_sub(began.elapsed());
                 if left.is_zero() {
-                    let cause = call.text("msg").map_or_else(|| wait.too_late(&call), Cause::new);
-                    return Err(Failure::of(Fault::Failed, cause).with(answer(&call, began)));
+                    let msg = call.text("msg").map_or_else(|| wait.too_late(&call), ToOwned::to_owned);
+                    return Err(Failure::new(Fault::Failed, msg).with(answer(&call, began)));
                 }
                 doze(&call, pause.min(left)).await?;
             }
@@ -114,9 +121,8 @@ fn preflight(args: &Node, _: &std::path::Path) -> Vec<Problem> {
     problems
 }
 
-fn pattern(text: &str) -> Result<Regex, String> {
-    // `^` and `$` match at line breaks, as with Ansible's re.MULTILINE.
-    Regex::new(&format!("(?m){text}")).map_err(|error| format!("search_regex: {error}"))
+fn pattern(text: &str) -> Result<Pattern, String> {
+    Pattern::new(text, Flags { multi_line: true, ..Flags::default() }).map_err(|error| format!("search_regex: {error}"))
 }
 
 fn seconds(call: &Call<'_>, name: &str) -> Result<Duration, Failure> {
@@ -152,30 +158,33 @@ fn answer(call: &Call<'_>, began: Instant) -> Map<String, Value> {
 }
 
 impl<'a> Wait<'a> {
-    fn of(call: &'a Call<'_>) -> Result<Self, Failure> {
-        let wrong = |why: String| Failure::new(Fault::Failed, why);
-        let port = call.args.get("port").and_then(Value::as_i64);
-        let there = matches!(call.text("state"), Some("started" | "present"));
-        let search = call.text("search_regex").map(pattern).transpose().map_err(wrong)?;
-        let path = remote_path(call, "path")?;
-        if port.is_none() && path.is_none() && search.is_some() {
-            return Err(wrong("wait_for: search_regex needs `path` or `port`".to_owned()));
-        }
+    async fn of(call: &'a Call<'_>) -> Result<Self, Failure> {
+        let wrong = |why: &str| Failure::new(Fault::Failed, format!("wait_for: {why}"));
+        let port = call.args.get("port").and_then(Value::as_i64).filter(|port| *port != 0);
+        let port = port.map(u16::try_from).transpose().map_err(|_| wrong("port must be from 1 to 65535"))?;
+        let host = call.text("host").unwrap_or("127.0.0.1");
+        let connections = match (call.text("state"), port) {
+            (Some("drained"), Some(port)) => Some(Connections::of(call, host, port).await?),
+            (Some("drained"), None) => return Err(wrong("state=drained needs `port`")),
+            _ if call.args.contains_key("exclude_hosts") => return Err(wrong("`exclude_hosts` needs state=drained")),
+            _ => None,
+        };
         Ok(Self {
-            port: port
-                .map(|port| u16::try_from(port).ok().filter(|port| *port > 0))
-                .map(|port| port.ok_or_else(|| wrong("wait_for: port must be from 1 to 65535".to_owned())))
-                .transpose()?,
-            path,
-            there,
-            search,
-            host: call.text("host").unwrap_or("127.0.0.1"),
+            port,
+            path: remote_path(call, "path")?,
+            there: matches!(call.text("state"), Some("started" | "present")),
+            search: call.text("search_regex").map(pattern).transpose().map_err(|why| wrong(&why))?,
+            connections,
+            host,
             connect: seconds(call, "connect_timeout")?,
         })
     }
 
     /// Checks once; returns the return values if the condition is met.
     async fn look(&self, call: &Call<'_>, left: Duration) -> Result<Option<Map<String, Value>>, Failure> {
+        if let Some(connections) = &self.connections {
+            return Ok(connections.have_ended(call).await?.then(Map::new));
+        }
         let bytes = match (&self.path, self.port) {
             (Some(path), _) => self.file(call, path).await?,
             (None, Some(port)) => self.port(call, port, self.connect.min(left.max(GLANCE))).await?,
@@ -184,7 +193,7 @@ impl<'a> Wait<'a> {
         let found = match (&bytes, &self.search) {
             (None, _) => None,
             (Some(_), None) => Some(Map::new()),
-            (Some(bytes), Some(search)) => matched(search, bytes),
+            (Some(bytes), Some(search)) => matched(search, &String::from_utf8_lossy(bytes))?,
         };
         Ok(if self.there { found } else { found.is_none().then(Map::new) })
     }
@@ -195,12 +204,15 @@ impl<'a> Wait<'a> {
         if self.search.is_none() || stat.kind != "file" {
             return Ok(Some(Vec::new()));
         }
-        match call.probe.read(path, FILE_CAP).await {
-            Ok(bytes) => Ok(Some(bytes)),
-            // The file may have been moved since the stat; the next check will show.
-            Err(RemoteError::Failed { .. }) => Ok(None),
-            Err(error) => Err(error.into()),
-        }
+        let options = RunOptions { cap: Some(FILE_CAP), ..RunOptions::default() };
+        // Files of the kernel have no real size, so tail cannot seek in them.
+        let ran = if stat.size > FILE_CAP as u64 {
+            call.probe.run_with(&["tail", "-c", &FILE_CAP.to_string(), "--", path.as_str()], options).await?
+        } else {
+            call.probe.run_with(&["cat", "--", path.as_str()], options).await?
+        };
+        // The file may have been moved since the stat; the next check will show.
+        Ok(ran.success().then_some(ran.stdout))
     }
 
     /// Returns what the port sends first; nothing if nothing listens on it.
@@ -209,12 +221,14 @@ impl<'a> Wait<'a> {
             let open = call.probe.connect(self.host, port, long).await?;
             return Ok(open.then(Vec::new));
         };
-        Ok(call.probe.greeting(self.host, port, long, PORT_CAP, |bytes| search.is_match(bytes)).await?)
+        let is_enough = |bytes: &[u8]| search.is_match(&String::from_utf8_lossy(bytes)).unwrap_or(true);
+        Ok(call.probe.greeting(self.host, port, long, PORT_CAP, is_enough).await?)
     }
 
-    fn too_late(&self, call: &Call<'_>) -> Cause {
+    fn too_late(&self, call: &Call<'_>) -> String {
         let what = match (&self.path, self.port) {
-            (Some(path), _) => format!("file {path}"),
+            (Some(path), _) if self.there && self.search.is_none() => format!("file {path}"),
+            (Some(path), _) => path.to_string(),
             (None, Some(port)) if self.host.contains(':') => format!("[{}]:{port}", self.host),
             (None, port) => format!("{}:{}", self.host, port.unwrap_or_default()),
         };
@@ -224,23 +238,22 @@ impl<'a> Wait<'a> {
         };
         let to = match (self.there, self.path.is_some()) {
             (true, _) => "",
-            (false, true) => " to be absent",
-            (false, false) => " to stop",
+            _ if self.connections.is_some() => " to drain",
+            (false, true) => " to be absent.",
+            (false, false) => " to stop.",
         };
-        Cause::on(call.host, format!("timeout when waiting for {what}{to}"))
+        format!("Timeout when waiting for {what}{to}")
     }
 }
 
 /// Returns what the groups matched.
-fn matched(search: &Regex, bytes: &[u8]) -> Option<Map<String, Value>> {
-    let captures = search.captures(bytes)?;
-    let text = |group: Option<regex::bytes::Match<'_>>| {
-        group.map_or(Value::Null, |group| Value::from(String::from_utf8_lossy(group.as_bytes()).into_owned()))
-    };
-    let groups: Value = captures.iter().skip(1).map(text).collect();
-    let named = search.capture_names().flatten().map(|name| (name.to_owned(), text(captures.name(name)))).collect();
-    let pairs = [("match_groups".to_owned(), groups), ("match_groupdict".to_owned(), Value::Object(named))];
-    Some(Map::from_iter(pairs))
+fn matched(search: &Pattern, text: &str) -> Result<Option<Map<String, Value>>, Failure> {
+    let Some(captures) = search.captures(text)? else { return Ok(None) };
+    let groups: Value = captures.iter().skip(1).map(|group| group.map(|group| group.as_str())).collect();
+    let named =
+        search.names().map(|name| (name.to_owned(), Value::from(captures.name(name).map(|group| group.as_str()))));
+    let pairs = [("match_groups".to_owned(), groups), ("match_groupdict".to_owned(), Value::Object(named.collect()))];
+    Ok(Some(Map::from_iter(pairs)))
 }
 
 #[cfg(test)]

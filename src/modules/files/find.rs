@@ -1,22 +1,24 @@
 //! `find`: lists files on a host that meet all conditions.
 //!
-//! Differs from Ansible: `contains` is a Perl expression that the host's grep searches for, in UTF-8.
+//! Differs from Ansible: `contains` is a Perl expression that the host's grep searches for; a file in another encoding is reported, but does not end the search.
 
 mod conditions;
+mod contents;
 mod walk;
 
 use std::collections::{HashMap, HashSet};
 
 use conditions::Conditions;
+use contents::{checksums, containing};
 use serde_json::{Map, Value};
-use walk::Found;
+use walk::{Found, Listed};
 
 use crate::contract::row::{Argument, CheckMode, Row, Shape};
-use crate::events::{Fault, Kind};
 use crate::inventory::{Node, Problem};
-use crate::remote::{RemotePath, RunOptions};
+use crate::remote::RemotePath;
 use crate::transport::BoxFuture;
 use crate::writing::attributes::check_written;
+use crate::writing::results::Warnings;
 use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `find`.
@@ -43,8 +45,7 @@ pub const ROW: Row = Row {
         Argument::new("exact_mode", Shape::Bool, "all bits must be as in `mode`, not only one of them").default("yes"),
         Argument::new("contains", Shape::Text, "an expression that must match the start of a line of the file"),
         Argument::new("read_whole_file", Shape::Bool, "`contains` may match anywhere, and across lines").default("no"),
-        Argument::new("encoding", Shape::Text, "the encoding of the files for `contains`")
-            .choices(&["UTF-8", "ascii", "utf-8", "utf8"]),
+        Argument::new("encoding", Shape::Text, "the encoding of the files for `contains`; UTF-8 by default"),
         Argument::new("get_checksum", Shape::Bool, "return the checksums of files").default("no"),
         Argument::new("checksum_algorithm", Shape::Text, "the checksums' algorithm")
             .aliases(&["checksum", "checksum_algo"])
@@ -65,54 +66,22 @@ pub const ROW: Row = Row {
     ..Row::new("find", "lists files on the host that meet all conditions")
 };
 
-/// Prints the names among those on standard input whose files match.
-const GREP: &str = r#"
-export LC_ALL=C.UTF-8
-xargs -0 -r grep -lZaP $2 -e "$1" --
-case $? in 0 | 1 | 123) ;; *) exit 2 ;; esac
-"#;
-const SUMS: &str = r#"xargs -0 -r "$1" -z --"#;
-
 struct Find;
 
 impl Module for Find {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
             let conditions = Conditions::of(&call)?;
-            let mut skipped = Map::new();
+            let mut search = Search { call: &call, skipped: Map::new(), warnings: Warnings::default(), is_whole: true };
             let mut searched = Vec::new();
-            let mut warned = false;
+            let mut chosen = HashSet::new();
             for path in call.args.get("paths").and_then(Value::as_array).into_iter().flatten() {
-                let text = path.as_str().unwrap_or_default();
-                let Some(folder) = RemotePath::from_absolute(text) else {
-                    let what = format!("find: `{text}` is not an absolute path without `..`");
-                    return Err(Failure::on(Fault::Failed, call.host, what));
-                };
-                match walk::list(&call, &folder, &mut skipped).await? {
-                    Some(listed) => searched.push(listed),
-                    None => {
-                        let why = format!("'{text}' is not a directory");
-                        let text = format!("Skipped '{text}' path due to this access issue: {why}");
-                        (call.say)(Kind::Warning { text })?;
-                        skipped.insert(path.as_str().unwrap_or_default().to_owned(), Value::from(why));
-                        warned = true;
-                    }
-                }
+                let path = path.as_str().unwrap_or_default();
+                let Some(listed) = search.list(path).await? else { continue };
+                chosen.extend(search.choose(path, &listed, &conditions).await?);
+                searched.push(listed);
             }
-            let mut candidates: Vec<&Found> = Vec::new();
-            for found in searched.iter().flat_map(|listed| &listed.found) {
-                if conditions.meets(found)? {
-                    candidates.push(found);
-                }
-            }
-            let holding = match call.text("contains") {
-                Some(pattern) => Some(containing(&call, pattern, &candidates).await?),
-                None => None,
-            };
-            let chosen: HashSet<&str> = candidates.iter().map(|found| found.path.as_str()).collect();
-            let fits = |found: &Found| {
-                chosen.contains(found.path.as_str()) && holding.as_ref().is_none_or(|names| names.contains(&found.path))
-            };
+            let fits = |found: &Found| chosen.contains(&found.path);
             let limit = call.args.get("limit").and_then(Value::as_u64).and_then(|limit| usize::try_from(limit).ok());
             let (mut files, mut examined, mut msg) = (Vec::new(), 0, "All paths examined");
             for listed in &searched {
@@ -123,17 +92,68 @@ impl Module for Find {
             }
             let sums = if call.flag("get_checksum") { checksums(&call, &files).await? } else { HashMap::new() };
             let files: Vec<Value> = files.iter().map(|found| found.described(sums.get(&found.path))).collect();
-            if warned {
+            if !search.is_whole {
                 msg = "Not all paths examined, check warnings for details";
             }
             let mut result = Map::new();
             result.insert("matched".to_owned(), Value::from(files.len()));
             result.insert("files".to_owned(), Value::from(files));
             result.insert("examined".to_owned(), Value::from(examined));
-            result.insert("skipped_paths".to_owned(), Value::Object(skipped));
+            result.insert("skipped_paths".to_owned(), Value::Object(search.skipped));
             result.insert("msg".to_owned(), Value::from(msg));
-            Ok(Outcome { result, ..Outcome::default() })
+            search.warnings.attach(Ok(Outcome { result, ..Outcome::default() }))
         })
+    }
+}
+
+/// A search of the task's paths, and what it had to leave out.
+struct Search<'a> {
+    call: &'a Call<'a>,
+    /// The reason for each path that could not be searched.
+    skipped: Map<String, Value>,
+    warnings: Warnings,
+    /// Whether all of the task's own paths were searched.
+    is_whole: bool,
+}
+
+impl Search<'_> {
+    /// Lists everything in a folder; returns nothing if the path is not one.
+    async fn list(&mut self, path: &str) -> Result<Option<Listed>, Failure> {
+        let listed = match RemotePath::from_absolute(path) {
+            Some(folder) => walk::list(self.call, &folder, &mut self.skipped).await?,
+            None => None,
+        };
+        if listed.is_none() {
+            self.skip(path, format!("'{path}' is not a directory"))?;
+        }
+        Ok(listed)
+    }
+
+    /// Returns the paths in a folder that meet all conditions.
+    async fn choose(&mut self, path: &str, listed: &Listed, conditions: &Conditions) -> Result<Vec<String>, Failure> {
+        let mut candidates: Vec<&Found> = Vec::new();
+        for found in &listed.found {
+            if conditions.meets(found)? {
+                candidates.push(found);
+            }
+        }
+        // As in Ansible, other types of files are not searched.
+        let searches = self.call.text("file_type") == Some("file") && !candidates.is_empty();
+        let Some(pattern) = self.call.text("contains").filter(|_| searches) else {
+            return Ok(candidates.iter().map(|found| found.path.clone()).collect());
+        };
+        let searched = containing(self.call, pattern, &candidates).await?;
+        if let Some(why) = searched.trouble {
+            self.skip(path, why)?;
+        }
+        Ok(searched.matches)
+    }
+
+    fn skip(&mut self, path: &str, why: String) -> Result<(), Failure> {
+        self.warnings.add(self.call, format!("Skipped '{path}' path due to this access issue: {why}"))?;
+        self.skipped.insert(path.to_owned(), Value::from(why));
+        self.is_whole = false;
+        Ok(())
     }
 }
 
@@ -142,40 +162,4 @@ fn preflight(args: &Node, _: &std::path::Path) -> Vec<Problem> {
         .into_iter()
         .filter(|problem| !problem.message.contains(','))
         .collect()
-}
-
-/// Passes the names to the script on standard input, each ended by a NUL, and returns the fields of its answer.
-async fn ask<'f>(
-    call: &Call<'_>,
-    name: &str,
-    text: &'static str,
-    args: &[&str],
-    files: impl Iterator<Item = &'f Found>,
-) -> Result<Vec<String>, Failure> {
-    let names: String = files.filter(|found| found.kind == 'f').map(|found| format!("{}\0", found.path)).collect();
-    let options = RunOptions {
-        stdin: Some(names.into_bytes()),
-        cap: Some(walk::CAP),
-        deadline: Some(walk::LONGEST),
-        ..RunOptions::default()
-    };
-    let ran = call.probe.script_with(name, text, args, options).await?;
-    if !ran.success() {
-        return Err(Failure::on(Fault::Failed, call.host, format!("find: {name}: {}", ran.words())));
-    }
-    Ok(String::from_utf8_lossy(&ran.stdout).split('\0').map(ToOwned::to_owned).collect())
-}
-
-async fn containing(call: &Call<'_>, pattern: &str, files: &[&Found]) -> Result<HashSet<String>, Failure> {
-    let whole = call.flag("read_whole_file");
-    let pattern = if whole { pattern.to_owned() } else { format!("^(?:{pattern})") };
-    let args = [pattern.as_str(), if whole { "-z" } else { "" }];
-    Ok(ask(call, "search files", GREP, &args, files.iter().copied()).await?.into_iter().collect())
-}
-
-async fn checksums(call: &Call<'_>, files: &[&Found]) -> Result<HashMap<String, String>, Failure> {
-    let program = format!("{}sum", call.text("checksum_algorithm").unwrap_or("sha1"));
-    let lines = ask(call, &program, SUMS, &[&program], files.iter().copied()).await?;
-    let pair = |line: String| line.split_once("  ").map(|(sum, name)| (name.to_owned(), sum.to_owned()));
-    Ok(lines.into_iter().filter_map(pair).collect())
 }

@@ -1,7 +1,7 @@
 //! `apt_key`: adds and removes keys that apt trusts.
 //!
 //! Differs from Ansible: reads and writes the keyrings itself, so the host needs neither gpg nor apt-key, which new releases of Debian don't have. A key
-//! from a URL or a keyserver comes through the session's tunnel; certificates are always checked, and no proxy is used.
+//! from a URL or a keyserver comes through the session's tunnel.
 
 mod keyrings;
 mod openpgp;

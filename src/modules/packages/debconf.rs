@@ -147,6 +147,9 @@ impl<'c> Order<'c> {
         };
         let is_list = value.is_array() && vtype == "multiselect";
         let mut answers: Vec<String> = match value {
+            Value::Array(items) if is_list && !items.iter().all(Value::is_string) => {
+                return Err(wrong("Invalid value provided for 'multiselect': each item must be text"));
+            }
             Value::Array(items) if is_list => items.iter().map(text).collect(),
             Value::Array(_) | Value::Object(_) => return Err(wrong("`value` must be text, or a list for multiselect")),
             other => vec![text(other)],

@@ -16,6 +16,7 @@ use crate::transport::BoxFuture;
 
 use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::packages::installer::{look, output, perform, summary, text};
+use crate::writing::results::warn_once;
 use crate::{Call, Failure, Module, Outcome};
 use installed::{Goal, Need};
 
@@ -80,6 +81,7 @@ pub const ROW: Row = Row {
         Argument::new("nobest", Shape::Bool, "the opposite of `best`"),
         Argument::new("cacheonly", Shape::Bool, "use only what was downloaded before").default("no"),
         Argument::new("use_backend", Shape::Text, "the program to use")
+            .aliases(&["use"])
             .choices(&["auto", "dnf", "yum", "yum4", "dnf4", "dnf5"])
             .default("auto"),
         Argument::new("auto_install_module_deps", Shape::Bool, "has no effect: the module needs nothing on the host")
@@ -135,10 +137,9 @@ async fn run(call: &Call<'_>) -> Result<Outcome, Failure> {
         if name.starts_with('-') {
             return Err(wrong(format!("`{name}` is not the name of a package")));
         }
-        if name.contains("://") && !call.flag("validate_certs") && call.flag("sslverify") {
-            return Err(wrong(
-                "dnf has one setting for all certificates: `validate_certs: no` also needs `sslverify: no`",
-            ));
+        if name.starts_with("https://") && !call.flag("validate_certs") {
+            let text = "`validate_certs: no`: certificates are not checked, also those of repositories, since dnf has one setting for all";
+            warn_once(call, "validate_certs", text)?;
         }
     }
     if names.is_empty() && !autoremove {

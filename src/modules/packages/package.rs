@@ -1,9 +1,10 @@
 //! `package`: installs and removes packages with the host's own package manager.
 //!
-//! The module of that manager does the work, and gets all arguments but `use`. Managers whose modules quorate does not have are refused.
+//! The module of that manager does the work, and gets all arguments but `use`. For other managers than apt and dnf, it comes from an installed ansible-core.
 
 use serde_json::Value;
 
+use crate::commands::by_name;
 use crate::contract::arguments::complete;
 use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::Fault;
@@ -54,9 +55,13 @@ impl Module for Package {
             };
             let short = name.rsplit('.').next().unwrap_or(&name);
             let Some((_, row)) = MANAGERS.iter().find(|(known, _)| *known == short) else {
+                if let Some(module) = by_name::find(&call, &name) {
+                    return by_name::run(&call, &module, call.args.clone()).await;
+                }
                 let known: Vec<&str> = MANAGERS.iter().map(|(name, _)| *name).collect();
                 let what = format!("quorate has no module for `{name}`, only for {}", known.join(", "));
-                return Err(Failure::on(Fault::Failed, call.host, what));
+                let msg = format!("Could not find a matching action for the \"{name}\" package manager.");
+                return Err(Failure::on(Fault::Failed, call.host, what).registered_as(msg));
             };
             call.args = complete(row, call.args)?;
             match row.module {
@@ -70,8 +75,8 @@ impl Module for Package {
 /// Returns the host's package manager: as a variable or a fact says, else as the host does.
 async fn manager(call: &Call<'_>) -> Result<String, Failure> {
     for name in ["ansible_package_use", "ansible_pkg_mgr"] {
-        if let Some(Value::String(name)) = call.fleet.var(call.probe.name(), name)
-            && !matches!(name.as_str(), "" | "auto" | "unknown")
+        if let Some(name) = by_name::text_variable(call, name)?
+            && !matches!(name.as_str(), "auto" | "unknown")
         {
             return Ok(name);
         }

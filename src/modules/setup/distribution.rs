@@ -170,7 +170,10 @@ pub(super) fn distribution(host: &HostTexts) -> Facts {
         put(&mut facts, "distribution_minor_version", numbers.next());
     }
     put(&mut facts, "os_family", family(host));
-    put(&mut facts, "distribution_cpe_name", release.cpe_name.clone());
+    facts.insert(
+        "distribution_cpe_name".to_owned(),
+        Value::from(release.cpe_name.clone().filter(|name| !name.is_empty())),
+    );
     for (name, value) in [
         ("distribution", release.distribution()),
         ("distribution_release", release.codename(host).as_str()),

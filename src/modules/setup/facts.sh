@@ -245,6 +245,10 @@ fi
 if wants local; then
     for name in "$folder"/*.fact; do
         case $name in *"$newline"*) continue ;; esac
+        if [ -L "$name" ] && [ ! -e "$name" ]; then
+            begin "fact $name"
+            begin "= -1"
+        fi
         [ -f "$name" ] || continue
         if [ -x "$name" ]; then
             limited "fact $name" "$name"

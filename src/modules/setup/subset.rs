@@ -16,6 +16,8 @@ pub(super) struct Group {
     also: &'static [&'static str],
     /// Whether it belongs to `min`, which is left out only by name.
     minimal: bool,
+    /// The groups that are gathered with it, since Ansible needs their facts for its own.
+    needs: &'static [&'static str],
     /// What the question has to look at.
     pub(super) parts: &'static [&'static str],
     /// Makes the facts.
@@ -23,7 +25,7 @@ pub(super) struct Group {
 }
 
 const fn minimal(name: &'static str, facts: fn(&HostTexts) -> Facts) -> Group {
-    Group { name, also: &[], minimal: true, parts: &[], facts }
+    Group { name, also: &[], minimal: true, needs: &[], parts: &[], facts }
 }
 
 const fn further(name: &'static str, facts: fn(&HostTexts) -> Facts) -> Group {
@@ -73,16 +75,18 @@ const GROUPS: &[Group] = &[
     minimal("dns", system_files::dns),
     minimal("env", platform::environment),
     minimal("fips", security::fips),
-    minimal("pkg_mgr", managers::package_manager),
+    Group { needs: &["distribution"], ..minimal("pkg_mgr", managers::package_manager) },
     minimal("selinux", security::selinux),
-    minimal("service_mgr", managers::service_manager),
+    Group { needs: &["platform", "distribution"], ..minimal("service_mgr", managers::service_manager) },
     Group {
         also: &["processor", "processor_cores", "processor_count", "mounts", "devices"],
+        needs: &["platform"],
         parts: &["hardware", "devices", "mounts"],
         ..further("hardware", hardware_facts)
     },
     Group {
         also: &["interfaces", "default_ipv4", "default_ipv6", "all_ipv4_addresses", "all_ipv6_addresses"],
+        needs: &["platform", "distribution"],
         parts: &["network"],
         ..further("network", network::network)
     },
@@ -109,8 +113,8 @@ fn hardware_facts(host: &HostTexts) -> Facts {
 
 /// Returns the groups that the words of `gather_subset` ask for, such as `network`, `!hardware`, `min` or `!all`.
 ///
-/// `all` is meant where nothing is asked for by name. `!all` leaves `min`, and `!min` leaves that out too. What is asked for by name is never left out by
-/// `!all` or `!min`.
+/// No words mean `all`. Otherwise the words add to `min`, so `!hardware` alone gives only `min`, as in Ansible. What is asked for by name is never left
+/// out.
 ///
 /// # Errors
 /// A word that names nothing, with the nearest known one.
@@ -125,14 +129,20 @@ pub(super) fn chosen<'w>(words: impl IntoIterator<Item = &'w str>) -> Result<Vec
         }
         if name.len() < word.len() { unwanted.push(name) } else { wanted.push(name) }
     }
-    let all = wanted.contains(&"all") || (wanted.is_empty() && !unwanted.contains(&"all"));
+    let all = (wanted.contains(&"all") && !unwanted.contains(&"all")) || (wanted.is_empty() && unwanted.is_empty());
     let minimal = wanted.contains(&"min") || !unwanted.contains(&"min");
     let named = |names: &[&str], group: &Group| names.iter().any(|name| group.is_called(name));
     let takes_part = |group: &&Group| {
         let in_general = if group.minimal { minimal } else { all };
         named(&wanted, group) || (in_general && !named(&unwanted, group))
     };
-    Ok(GROUPS.iter().filter(takes_part).collect())
+    let needed: Vec<&str> = GROUPS.iter().filter(takes_part).flat_map(|group| group.needs).copied().collect();
+    Ok(GROUPS.iter().filter(|group| takes_part(group) || needed.contains(&group.name)).collect())
+}
+
+/// Returns the first word that names nothing.
+pub(super) fn unknown<'w>(words: &[&'w str]) -> Option<&'w str> {
+    words.iter().map(|word| word.trim_start_matches('!')).find(|name| !is_known(name))
 }
 
 fn known() -> impl Iterator<Item = &'static str> {
@@ -165,9 +175,10 @@ mod tests {
         assert_eq!((all.len(), minimal.len()), (GROUPS.len(), 17));
         assert_eq!(names(&[]), all);
         assert_eq!(names(&["min"]), minimal);
-        assert_eq!(names(&["!hardware", "!facter"]).len(), all.len() - 1);
+        assert_eq!(names(&["!hardware", "!facter"]), minimal);
+        assert_eq!(names(&["all", "!hardware"]).len(), all.len() - 1);
         assert_eq!(names(&["network"]), [minimal.clone(), vec!["network"]].concat());
-        assert_eq!(names(&["!all", "!min", "network", "virtual"]), ["network", "virtual"]);
+        assert_eq!(names(&["!all", "!min", "network", "virtual"]), ["platform", "distribution", "network", "virtual"]);
         assert_eq!(names(&["!all", "!min", "distribution_version"]), ["distribution"]);
         assert_eq!(names(&["!all", "!min"]), [""; 0]);
         assert_eq!(names(&["all", "!local"]).len(), all.len() - 1);

@@ -24,7 +24,7 @@ pub(super) struct OwnFacts {
     pub(super) path: String,
     /// What the file holds, or what its program printed.
     pub(super) output: Vec<u8>,
-    /// The exit code of the program; `None` if the file was only read.
+    /// The exit code of the program; `None` if the file was only read, and -1 for a link that leads nowhere.
     pub(super) code: Option<i32>,
 }
 

@@ -1,14 +1,18 @@
 //! Accounts and groups of a host, as its name service (`getent`) shows them; shared by the modules that manage them.
 
-use crate::Failure;
 use crate::events::Fault;
-use crate::remote::{Probe, RunOptions};
+use crate::remote::RunOptions;
+use crate::{Call, Failure};
 
 /// Prints the account `$1`, its line of the shadow file, whether its home exists (`$2`, or else the one that it has), all groups, and the groups that
-/// are named by the other arguments. Each line starts with what it is about.
+/// are named by the other arguments. With `$3`, only the host's own files count. Each line starts with what it is about.
 const LOOK: &str = r#"
-user=$1 home=$2; shift 2
+user=$1 home=$2 only_local=$3; shift 3
 command -v getent >/dev/null || { echo "getent is missing" >&2; exit 1; }
+if [ -n "$only_local" ]; then
+    ! getent passwd "$user" >/dev/null || echo known:
+    getent() { command getent -s files "$@"; }
+fi
 getent passwd "$user" | sed 's/^/account:/'
 getent shadow "$user" | sed 's/^/shadow:/'
 [ -n "$home" ] || home=$(getent passwd "$user" | cut -d: -f6)
@@ -30,6 +34,8 @@ pub(crate) struct Accounts {
     pub(crate) account: Option<Account>,
     /// What the shadow file says about it; none without permission to read it.
     pub(crate) shadow: Option<Shadow>,
+    /// Whether any name service knows the account, if only the host's own files were asked for it.
+    pub(crate) is_known: bool,
     /// Whether its home exists.
     pub(crate) has_home: bool,
     /// Whether the folder above its home exists.
@@ -74,9 +80,11 @@ pub(crate) struct Group {
 
 impl Accounts {
     /// Asks the host for the account, all groups and these groups; `home` is the home that is to exist, if it is not the account's own.
-    pub(crate) async fn of(probe: &Probe, user: &str, home: Option<&str>, groups: &[&str]) -> Result<Self, Failure> {
+    /// With the task's `local`, only the host's own files count.
+    pub(crate) async fn of(call: &Call<'_>, user: &str, home: Option<&str>, groups: &[&str]) -> Result<Self, Failure> {
         check_name(user)?;
-        let mut args = vec![user, home.unwrap_or_default()];
+        let probe = &call.probe;
+        let mut args = vec![user, home.unwrap_or_default(), if call.flag("local") { "yes" } else { "" }];
         args.extend(groups);
         let options = RunOptions { cap: Some(CAP), ..RunOptions::default() };
         let ran = probe.script_with(&format!("look up {user}"), LOOK, &args, options).await?;
@@ -93,6 +101,7 @@ impl Accounts {
                 // A name of digits is looked up as a number.
                 "account" => found.account = Account::read(line).filter(|account| account.name == user),
                 "shadow" => found.shadow = Shadow::read(line),
+                "known" => found.is_known = true,
                 "home" => found.has_home = true,
                 "parent" => found.has_parent = true,
                 "selinux" => found.selinux = true,

@@ -1,7 +1,6 @@
 //! `authorized_key`: adds SSH keys to an account's authorized_keys, and removes them.
 //!
-//! Differs from Ansible: the file is replaced as a whole, never written in place, and certificates are always checked
-//! (`validate_certs: no` is refused).
+//! Differs from Ansible: the file is replaced as a whole, never written in place.
 
 mod keys;
 

@@ -126,7 +126,8 @@ fn file(call: &Call<'_>) -> Result<Option<RemotePath>, Failure> {
     let Some(text) = call.text("cron_file") else { return Ok(None) };
     let full = if text.starts_with('/') { text.to_owned() } else { format!("/etc/cron.d/{text}") };
     if full == "/etc/crontab" {
-        return Err(wrong("/etc/crontab belongs to the system; use a file in /etc/cron.d"));
+        return Err(wrong("/etc/crontab belongs to the system; use a file in /etc/cron.d")
+            .registered_as("Will not manage /etc/crontab via cron_file, see documentation."));
     }
     let path = RemotePath::from_absolute(&full).ok_or_else(|| wrong(&format!("`{text}` is not a path")))?;
     if !path.name().chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-')) {

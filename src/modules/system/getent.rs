@@ -69,7 +69,8 @@ impl Module for Getent {
             let key = call.text("key");
             let split = call.text("split").or(WITH_COLONS.contains(&database).then_some(":"));
             if split == Some("") {
-                return Err(failed("`split` is empty"));
+                return Err(failed("`split` is empty")
+                    .registered_as("Invalid split value. The value must be a non-empty string"));
             }
             let mut args = vec![database, call.text("service").unwrap_or_default()];
             args.extend(key);

@@ -1,6 +1,6 @@
 //! `group`: creates, changes and removes groups.
 //!
-//! Differs from Ansible: `local: yes` (the tools of libuser) is refused. Only for Linux with the tools of shadow (`groupadd`).
+//! Differs from Ansible: `local: yes` needs libuser only to create a group that a directory has too. Only for Linux with the tools of shadow (`groupadd`).
 
 use serde_json::{Map, Value};
 
@@ -24,9 +24,12 @@ pub const ROW: Row = Row {
         Argument::new("force", Shape::Bool, "remove the group even if it is an account's primary group").default("no"),
         Argument::new("gid_min", Shape::Int, "the lowest GID that is chosen for a new group"),
         Argument::new("gid_max", Shape::Int, "the highest GID that is chosen for a new group"),
-        Argument::new("local", Shape::Bool, "only `no`: quorate does not use the tools of libuser (lgroupadd)")
-            .choices(&["false"])
-            .default("no"),
+        Argument::new(
+            "local",
+            Shape::Bool,
+            "manage the group in the host's own files, whatever a directory such as LDAP has",
+        )
+        .default("no"),
     ],
     returns: &[
         ("name", "the group's name"),
@@ -51,12 +54,17 @@ impl Module for Group {
             if call.flag("non_unique") && !call.args.contains_key("gid") {
                 return Err(Failure::new(Fault::Failed, "group: non_unique is True but gid is missing"));
             }
-            let found = look(&call, name).await?;
+            let only_local = call.flag("local");
+            let found = look(&call, name, only_local).await?;
             let absent = call.text("state") == Some("absent");
             if call.change.is_none() && found.is_some() == absent {
                 return Ok(Outcome { changed: true, ..Outcome::default() });
             }
-            let argv = command(&call, name, found.as_ref(), absent);
+            let mut argv = command(&call, name, found.as_ref(), absent);
+            // groupadd refuses a name that a directory has too.
+            if only_local && found.is_none() && !absent && look(&call, name, false).await?.is_some() {
+                argv.iter_mut().filter_map(|argv| argv.first_mut()).for_each(|program| "lgroupadd".clone_into(program));
+            }
             let mut result = Map::new();
             result.insert("name".to_owned(), Value::from(name));
             result.insert("state".to_owned(), Value::from(call.text("state")));
@@ -69,7 +77,7 @@ impl Module for Group {
                     return Err(Failure::on(Fault::Failed, call.host, what).with(result));
                 }
                 printed(&ran, &mut result);
-                now = look(&call, name).await?;
+                now = look(&call, name, only_local).await?;
             }
             if let Some(group) = now {
                 result.insert("system".to_owned(), Value::from(call.flag("system")));
@@ -89,8 +97,9 @@ pub(crate) fn printed(ran: &Ran, result: &mut Map<String, Value>) {
     }
 }
 
-async fn look(call: &Call<'_>, name: &str) -> Result<Option<Found>, Failure> {
-    let ran = call.probe.run(&["getent", "group", name]).await?;
+async fn look(call: &Call<'_>, name: &str, only_local: bool) -> Result<Option<Found>, Failure> {
+    let service: &[&str] = if only_local { &["-s", "files"] } else { &[] };
+    let ran = call.probe.run(&[&["getent"], service, &["group", name]].concat()).await?;
     // 2: there is no such group.
     if !ran.success() && ran.rc != 2 {
         return Err(Failure::on(Fault::Failed, call.host, format!("look up {name}: {}", ran.words())));

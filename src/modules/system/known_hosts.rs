@@ -6,12 +6,13 @@
 use serde_json::{Map, Value};
 
 use crate::contract::row::{Argument, Retry, Row, Shape};
-use crate::events::Fault;
+use crate::events::{Diff, Fault};
 use crate::remote::RemotePath;
 use crate::transport::BoxFuture;
 use crate::transport::ssh::{hashed_name, names_host};
 use crate::writing::editing::{TextFile, ended, lines};
 use crate::writing::host_paths::expanded;
+use crate::writing::results::registered;
 use crate::{Call, Failure, Module, Outcome};
 
 /// The table row of `known_hosts`.
@@ -48,7 +49,8 @@ impl Module for KnownHosts {
             let present = call.text("state") != Some("absent");
             let host = call.text("name").unwrap_or_default().trim().to_lowercase();
             if host.is_empty() || host.contains([',', ' ', '\t', '\n']) {
-                return Err(wrong("`name` must be one name"));
+                let msg = "Comma separated list of names is not supported. Please pass a single name to lookup in the known_hosts file.";
+                return Err(wrong("`name` must be one name").registered_as(msg));
             }
             let given = call.text("key").unwrap_or_default();
             let keys: Vec<Entry<'_>> = given.lines().filter_map(Entry::read).collect();
@@ -56,7 +58,9 @@ impl Module for KnownHosts {
                 return Err(wrong("`key` has no line with names, the type of the key, and the key"));
             }
             if let Some(key) = keys.iter().find(|key| !names_host(key.hosts, &host)) {
-                return Err(wrong(&format!("`key` is for {}, not for {host}", key.hosts)));
+                let failure = wrong(&format!("`key` is for {}, not for {host}", key.hosts));
+                let failure = failure.with(Map::from_iter([("rc".to_owned(), Value::from(1))]));
+                return Err(failure.registered_as("Host parameter does not match hashed host field in supplied key"));
             }
             let path = expanded(&call.probe, vec![call.text("path").unwrap_or_default().to_owned()]).await?.concat();
             let at = RemotePath::from_absolute(&path);
@@ -64,7 +68,7 @@ impl Module for KnownHosts {
             let mut result: Map<String, Value> =
                 ROW.arguments.iter().map(|argument| (argument.name.to_owned(), Value::Null)).collect();
             result.extend(call.args.clone());
-            result.insert("path".to_owned(), Value::from(path));
+            result.insert("path".to_owned(), Value::from(path.as_str()));
             // In a check run, an earlier task would have made it.
             if present && call.change.is_some() && !call.probe.is_there(&at.parent()).await? {
                 return Err(wrong(&format!("the folder of {at} does not exist")));
@@ -77,6 +81,9 @@ impl Module for KnownHosts {
             } else {
                 without(&file.text, &host, &keys)
             };
+            // As in Ansible, this is returned without `--diff` too.
+            let diff = Diff { path, before: file.text.clone(), after: text.clone() };
+            result.insert("diff".to_owned(), registered(&diff));
             if text == file.text {
                 return Ok(Outcome { result, ..Outcome::default() });
             }
@@ -152,9 +159,10 @@ fn without(text: &str, host: &str, keys: &[Entry<'_>]) -> String {
         all.retain(|line| !Entry::read(line).is_some_and(goes));
     }
     for key in keys {
-        if let Some((at, _)) = key.find(&all, host) {
-            all.remove(at);
-        }
+        let goes = |entry: Entry<'_>| {
+            (entry.marker, entry.kind, entry.key) == (key.marker, key.kind, key.key) && names_host(entry.hosts, host)
+        };
+        all.retain(|line| !Entry::read(line).is_some_and(goes));
     }
     all.concat()
 }
@@ -174,6 +182,7 @@ mod tests {
         assert_eq!(bench.read("known"), after);
         bench.converges(&ROW, "{name: a, path: $D/known, state: absent}").await;
         assert_eq!(bench.read("known"), "# own\n@revoked a ssh-rsa BAD\nb ssh-rsa B\n");
+        assert!(!bench.ok(&ROW, "{name: b, path: $D/known, key: b ssh-rsa OTHER, state: absent}").await.changed);
         bench.converges(&ROW, "{name: b, path: $D/known, key: b ssh-rsa B, state: absent}").await;
         assert_eq!(bench.read("known"), "# own\n@revoked a ssh-rsa BAD\n");
     }
@@ -201,7 +210,7 @@ mod tests {
             ("{name: a, path: $D/none/known, key: a ssh-rsa AAAA}", "does not exist"),
         ] {
             let failure = bench.fails(&ROW, yaml).await;
-            assert!(failure.msg.contains(why), "{yaml}: {}", failure.msg);
+            assert!(failure.cause.what.contains(why), "{yaml}: {}", failure.cause);
         }
         bench.file("known", b"b ssh-rsa \xe4\n");
         let failure = bench.fails(&ROW, "{name: a, path: $D/known, key: a ssh-rsa AAAA}").await;

@@ -1,5 +1,8 @@
 //! `sysctl`: sets kernel parameters in a configuration file, and in the running kernel.
 //!
+//! Differs from Ansible: on a host that does not read /etc/sysctl.conf at boot, such as Debian 13, a task without `sysctl_file` also keeps its parameter
+//! in a file that is read.
+//!
 //! The tests use a program in place of `sysctl` that keeps the parameters in files, since a host of the tests shares the kernel of this machine.
 
 use serde_json::Value;
@@ -9,8 +12,9 @@ use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::Fault;
 use crate::remote::{Attributes, Change, Ran, RemotePath, RunOptions};
 use crate::transport::BoxFuture;
-use crate::writing::attributes::needed_path;
+use crate::writing::attributes::remote_path;
 use crate::writing::editing::text_of;
+use crate::writing::results::warn_once;
 use crate::{Call, Failure, Module, Outcome};
 
 /// Prints the exit code of `sysctl` for the parameter `$1` and its value, the real path of the file `$2`, and the file itself, separated by NULs.
@@ -23,6 +27,19 @@ printf '%s\0' "$path"
 [ ! -f "$path" ] || exec cat -- "$path"
 "#;
 
+/// Succeeds if systemd sets the parameters at boot, and none of its files leads to /etc/sysctl.conf (sysctl.d(5)).
+const IS_UNREAD: &str = r#"
+[ -x /usr/lib/systemd/systemd-sysctl ] || [ -x /lib/systemd/systemd-sysctl ] || exit 1
+for file in /etc/sysctl.d/*.conf /run/sysctl.d/*.conf /usr/local/lib/sysctl.d/*.conf /usr/lib/sysctl.d/*.conf /lib/sysctl.d/*.conf; do
+    [ "$(readlink -m -- "$file")" != "$(readlink -m /etc/sysctl.conf)" ] || exit 1
+done
+"#;
+
+/// Ansible's file for parameters.
+const USUAL_FILE: &str = "/etc/sysctl.conf";
+/// The file that takes its place at boot where it is not read. Its name puts it late, like the link of Debian 12.
+const BOOT_FILE: &str = "/etc/sysctl.d/99-sysctl-quorate.conf";
+
 /// The table row of `sysctl`.
 pub const ROW: Row = Row {
     aliases: &["ansible.posix.sysctl"],
@@ -32,7 +49,7 @@ pub const ROW: Row = Row {
         Argument::new("state", Shape::Text, "whether the parameter is in the file")
             .choices(&["present", "absent"])
             .default("present"),
-        Argument::new("sysctl_file", Shape::Path, "the configuration file").default("/etc/sysctl.conf"),
+        Argument::new("sysctl_file", Shape::Path, "the configuration file; by default /etc/sysctl.conf"),
         Argument::new("reload", Shape::Bool, "load the file into the kernel if anything has changed").default("yes"),
         Argument::new("sysctl_set", Shape::Bool, "set the parameter in the kernel too").default("no"),
         Argument::new("ignoreerrors", Shape::Bool, "ignore parameters that the kernel does not know").default("no"),
@@ -56,7 +73,8 @@ impl Module for Sysctl {
             if present && value.is_empty() {
                 return Err(Failure::new(Fault::Failed, "sysctl: state is present but `value` is missing"));
             }
-            let there = look(&call, name).await?;
+            let file = remote_path(&call, "sysctl_file")?.unwrap_or_else(|| RemotePath::root().join(USUAL_FILE));
+            let there = look(&call, name, &file).await?;
             let in_file = there.lines().filter_map(setting).filter(|(key, _)| *key == name).last();
             let in_file = in_file.map(|(_, value)| value);
             let differs = !there.kernel.as_ref().is_some_and(|now| now.split_whitespace().eq(value.split_whitespace()));
@@ -76,12 +94,36 @@ impl Module for Sysctl {
                     change.write(&there.path, text.as_bytes(), &Attributes::default()).await?;
                 }
                 if changed && reload {
-                    tool(&call, change, &["-p", call.text("sysctl_file").unwrap_or_default()]).await?;
+                    tool(&call, change, &["-p", file.as_str()]).await?;
                 }
             }
-            Ok(Outcome { changed, ..Outcome::default() })
+            let kept = file.as_str() == USUAL_FILE && keep_for_boot(&call, name, present.then_some(&value)).await?;
+            Ok(Outcome { changed: changed || kept, ..Outcome::default() })
         })
     }
+}
+
+/// Makes a parameter of the usual file survive a reboot on a host that does not read that file; returns whether anything was (in a check run: would be)
+/// changed. If the task names the file itself, it only gets a warning.
+async fn keep_for_boot(call: &Call<'_>, name: &str, value: Option<&str>) -> Result<bool, Failure> {
+    if !call.probe.script("look for a link to /etc/sysctl.conf", IS_UNREAD, &[], None).await?.success() {
+        return Ok(false);
+    }
+    let unread = format!("{} does not read {USUAL_FILE} at boot", call.host);
+    if call.args.contains_key("sysctl_file") {
+        warn_once(call, "sysctl_file", &format!("{unread}; name a file in /etc/sysctl.d"))?;
+        return Ok(false);
+    }
+    let there = look(call, name, &RemotePath::root().join(BOOT_FILE)).await?;
+    if there.lines().filter_map(setting).find(|(key, _)| *key == name).map(|(_, old)| old) == value {
+        return Ok(false);
+    }
+    warn_once(call, "name", &format!("{unread}, so {BOOT_FILE} is changed too"))?;
+    if let Some(change) = &call.change {
+        change.mkdir(&there.path.parent(), &Attributes::default(), true).await?;
+        change.write(&there.path, there.with(name, value).as_bytes(), &Attributes::default()).await?;
+    }
+    Ok(true)
 }
 
 /// The value as it is written: words for a bool become 1 or 0.
@@ -136,8 +178,7 @@ impl There {
     }
 }
 
-async fn look(call: &Call<'_>, name: &str) -> Result<There, Failure> {
-    let file = needed_path(call, "sysctl_file")?;
+async fn look(call: &Call<'_>, name: &str, file: &RemotePath) -> Result<There, Failure> {
     let ran = call.probe.script(&format!("read {name}"), LOOK, &[name, file.as_str()], None).await?;
     let failed = |what: String| Failure::on(Fault::Failed, call.host, format!("read {name}: {what}"));
     if !ran.success() || ran.cut {
@@ -146,7 +187,7 @@ async fn look(call: &Call<'_>, name: &str) -> Result<There, Failure> {
     let text = text_of(call, file.as_str(), ran.stdout.clone())?;
     let fields: Vec<&str> = text.splitn(4, '\0').collect();
     let [code, value, path, text] = fields.as_slice() else { return Err(failed(ran.words())) };
-    let path = RemotePath::from_absolute(path).unwrap_or(file);
+    let path = RemotePath::from_absolute(path).unwrap_or_else(|| file.clone());
     Ok(There { kernel: (*code == "0").then(|| (*value).to_owned()), path, text: (*text).to_owned() })
 }
 

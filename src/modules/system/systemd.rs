@@ -1,9 +1,11 @@
 //! `systemd` (`service`): starts, stops, enables and masks a unit on a host.
 //!
-//! Differs from Ansible: only system units (`scope: system`) and only systemd, for `service` too; no `daemon_reexec` and no `force`; a `static` or
-//! generated unit counts as enabled for `enabled: yes` and as disabled for `enabled: no`, since there is nothing to do; a check run accepts a missing
-//! unit if the same task reloads systemd, because the previous task may only have predicted the unit's file. A start or stop may take as long as the
-//! unit's own timeouts allow.
+//! Differs from Ansible: a `static` unit, or one that is generated from anything but an init script, counts as enabled for `enabled: yes` and as disabled
+//! for `enabled: no`, since there is nothing to do; a check run accepts a missing unit if the same task reloads systemd, because the previous task may only
+//! have predicted the unit's file. A start or stop may take as long as the unit's own timeouts allow.
+
+mod init_script;
+mod manager;
 
 use std::time::Duration;
 
@@ -14,13 +16,18 @@ use crate::remote::{Change, RemotePath, UnitAction, UnitState};
 use crate::transport::BoxFuture;
 
 use crate::contract::row::{Argument, Retry, Row, Shape};
+use crate::writing::results::warn_once;
 use crate::{Call, Failure, Module, Outcome, Script, Stops};
+use manager::Manager;
 
 /// The margin added to the unit's own timeouts, for the response time of systemd on a loaded host.
 const MARGIN: Duration = Duration::from_secs(30);
 /// The timeout for units that set none; LONGEST is the limit for all units.
 const SHORTEST: Duration = Duration::from_secs(120);
 const LONGEST: Duration = Duration::from_secs(3600);
+
+/// The arguments of `service` that mean nothing to systemd.
+const FOR_INIT_SCRIPTS: [&str; 4] = ["arguments", "pattern", "runlevel", "sleep"];
 
 /// The table row of `systemd`.
 pub const ROW: Row = Row {
@@ -38,13 +45,25 @@ pub const ROW: Row = Row {
         Argument::new("daemon_reload", Shape::Bool, "reload systemd's configuration first")
             .aliases(&["daemon-reload"])
             .default("no"),
+        Argument::new("daemon_reexec", Shape::Bool, "restart systemd itself first; units keep running")
+            .aliases(&["daemon-reexec"])
+            .default("no"),
+        Argument::new("force", Shape::Bool, "replace links that are in the way of `enabled` or `masked`").default("no"),
         Argument::new("no_block", Shape::Bool, "do not wait for the start, stop, restart or reload to finish")
             .default("no"),
-        Argument::new("scope", Shape::Text, "only system units are supported").choices(&["system"]).default("system"),
+        Argument::new("scope", Shape::Text, "whose units: the system's, the user's, or those of all users")
+            .choices(&["system", "user", "global"])
+            .default("system"),
+        Argument::new("use", Shape::Text, "has no effect: systemd is used where it runs, and init scripts elsewhere"),
+        Argument::new("arguments", Shape::Text, "without systemd: more arguments for the init script")
+            .aliases(&["args"]),
+        Argument::new("pattern", Shape::Text, "without systemd: a part of the command line of the running service"),
+        Argument::new("runlevel", Shape::Text, "without systemd: the runlevel of OpenRC"),
+        Argument::new("sleep", Shape::Int, "without systemd: the seconds between the stop and the start of a restart"),
     ],
     returns: &[
         ("name", "the unit"),
-        ("state", "the requested state"),
+        ("state", "`started` or `stopped`"),
         ("enabled", "the requested setting"),
         ("status", "the unit's properties before the task, from `systemctl show`"),
     ],
@@ -68,55 +87,75 @@ impl Module for Systemd {
         Box::pin(async move {
             let flag = |name: &str| call.args.get(name).and_then(Value::as_bool);
             let desired = DesiredUnit { state: call.text("state"), enabled: flag("enabled"), masked: flag("masked") };
-            let idle = desired.state.is_none() && desired.enabled.is_none() && desired.masked.is_none();
-            let reload = call.flag("daemon_reload");
+            let manager = Manager::of(&call);
             let name = call.text("name");
-            if name.is_none() && (!idle || !reload) {
-                let msg = "systemd: `name` is missing; only `daemon_reload` works without it";
+            if name.is_none() && !(desired.is_idle() && (call.flag("daemon_reload") || call.flag("daemon_reexec"))) {
+                let msg = "systemd: `name` is missing; only `daemon_reload` and `daemon_reexec` work without it";
                 return Err(Failure::new(Fault::Failed, msg));
             }
-            if let Some(change) = call.change.as_ref().filter(|_| reload) {
-                change.unit("", UnitAction::DaemonReload, false).await?;
-            }
+            manager.refresh().await?;
             let Some(name) = name else {
                 return Ok(Outcome { result: said(&desired, None), ..Outcome::default() });
             };
-            one(&call, name, &desired, idle).await
+            match manager.unit(name).await {
+                Ok(unit) => one(&call, name, &unit, &desired).await,
+                Err(failure) if init_script::takes_over(&call, &failure).await? => {
+                    let mut result = said(&desired, None);
+                    result.insert("name".to_owned(), Value::from(name));
+                    Ok(Outcome { changed: init_script::settle(&call, name).await?, result, ..Outcome::default() })
+                }
+                Err(failure) => Err(failure),
+            }
         })
     }
 }
 
-async fn one(call: &Call<'_>, name: &str, desired: &DesiredUnit<'_>, idle: bool) -> Result<Outcome, Failure> {
-    let unit = call.probe.unit(name).await?;
-    let mut result = said(desired, Some(&unit));
+impl DesiredUnit<'_> {
+    /// Whether the task asks nothing of the unit.
+    fn is_idle(&self) -> bool {
+        self.state.is_none() && self.enabled.is_none() && self.masked.is_none()
+    }
+}
+
+async fn one(call: &Call<'_>, name: &str, unit: &UnitState, desired: &DesiredUnit<'_>) -> Result<Outcome, Failure> {
+    for argument in FOR_INIT_SCRIPTS.into_iter().filter(|argument| call.args.contains_key(*argument)) {
+        warn_once(call, argument, &format!("`{argument}` is ignored on hosts with systemd"))?;
+    }
+    let manager = Manager::of(call);
+    let mut result = said(desired, Some(unit));
     result.insert("name".to_owned(), Value::from(name));
-    if !unit.exists() && !idle {
+    // A unit can be masked before it is installed.
+    if !unit.exists() && (desired.state.is_some() || desired.enabled.is_some()) {
         if call.change.is_none() && call.flag("daemon_reload") {
             let text = format!("{}: {name} is not known to systemd yet; this check run treats it as new", call.host);
             (call.say)(Kind::Warning { text })?;
             return Ok(Outcome { changed: true, result, ..Outcome::default() });
         }
-        let what = format!("could not find the requested service {name}");
-        return Err(Failure::on(Fault::Failed, call.host, what).with(result));
+        let failure = Failure::on(Fault::Failed, call.host, format!("could not find the requested service {name}"));
+        return Err(failure.with(result).registered_as(format!("Could not find the requested service {name}: host")));
     }
-    let steps = steps(&unit, desired, call.attempt > 1);
+    let unit = &manager.with_boot_setting(name, unit, desired.enabled.is_some()).await?;
+    let steps = steps(unit, desired, call.attempt > 1);
     if let Some(step) = steps.iter().find(|step| is_job(**step)) {
         let id = unit.get("Id");
         let program = unit.binary();
         let id = if id.is_empty() { name } else { id };
         let stops = match step {
-            UnitAction::Stop | UnitAction::Restart => Stops::Unit(id, program.as_ref().map(RemotePath::name)),
+            UnitAction::Stop | UnitAction::Restart if manager.is_of_system() => {
+                Stops::Unit(id, program.as_ref().map(RemotePath::name))
+            }
             // A unit may conflict with a member, or run a script.
             _ => Stops::Unknown,
         };
-        let text = format!("systemctl {} '{id}'", step.verb());
+        let scope = if manager.is_of_system() { "" } else { "--user " };
+        let text = format!("systemctl {scope}{} '{id}'", step.verb());
         call.fleet.may_run(&stops, Script { text: &text, folder: None }).await?;
     }
     if let Some(change) = &call.change {
-        let change = patient(change, &unit);
+        let change = patient(change, unit);
         for step in &steps {
-            let done = change.unit(name, *step, is_job(*step) && call.flag("no_block")).await;
-            done.map_err(|error| Failure::from(error).with(result.clone()))?;
+            let done = manager.order(&change, name, *step, is_job(*step) && call.flag("no_block")).await;
+            done.map_err(|failure| failure.with(result.clone()))?;
         }
     }
     Ok(Outcome { changed: !steps.is_empty(), result, ..Outcome::default() })
@@ -176,7 +215,7 @@ fn is_enabled(unit: &UnitState) -> Option<bool> {
 fn said(desired: &DesiredUnit<'_>, unit: Option<&UnitState>) -> Map<String, Value> {
     let mut result = Map::new();
     if let Some(state) = desired.state {
-        result.insert("state".to_owned(), Value::from(state));
+        result.insert("state".to_owned(), Value::from(if state == "stopped" { state } else { "started" }));
     }
     if let Some(enabled) = desired.enabled {
         result.insert("enabled".to_owned(), Value::from(enabled));

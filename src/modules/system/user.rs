@@ -1,7 +1,7 @@
 //! `user`: creates, changes and removes accounts.
 //!
-//! Differs from Ansible: a password hash is given to `chpasswd -e` on its standard input, so that it is in no list of processes; `local: yes` (the tools
-//! of libuser) is refused; a new SSH key replaces an old one only when it is complete. Only for Linux with the tools of shadow (`useradd`).
+//! Differs from Ansible: a password hash is given to `chpasswd -e` on its standard input, so that it is in no list of processes; `local: yes` needs libuser
+//! only to create an account that a directory has too; a new SSH key replaces an old one only when it is complete. Only for Linux with the tools of shadow (`useradd`).
 
 mod key;
 mod tools;
@@ -89,9 +89,12 @@ pub const ROW: Row = Row {
         Argument::new("ssh_key_file", Shape::Path, "the key's file; by default .ssh/id_TYPE in the home"),
         Argument::new("ssh_key_comment", Shape::Text, "the key's comment"),
         Argument::new("ssh_key_passphrase", Shape::Text, "the key's passphrase").secret(),
-        Argument::new("local", Shape::Bool, "only `no`: quorate does not use the tools of libuser (luseradd)")
-            .choices(&["false"])
-            .default("no"),
+        Argument::new(
+            "local",
+            Shape::Bool,
+            "manage the account in the host's own files, whatever a directory such as LDAP has",
+        )
+        .default("no"),
         Argument::new("hidden", Shape::Bool, "has no effect on Linux"),
         Argument::new("login_class", Shape::Text, "has no effect on Linux"),
         Argument::new("profile", Shape::Text, "has no effect on Linux"),
@@ -138,7 +141,7 @@ impl Module for User {
             if let Some(text) = desired.doubts() {
                 (call.say)(Kind::Warning { text: format!("{}: {text}", call.host) })?;
             }
-            let found = Accounts::of(&call.probe, name, call.text("home"), &desired.group_names()).await?;
+            let found = Accounts::of(&call, name, call.text("home"), &desired.group_names()).await?;
             if call.text("seuser").is_some() && !found.selinux {
                 let text = format!("{}: `seuser` has no effect, since the host does not use SELinux", call.host);
                 (call.say)(Kind::Warning { text })?;
@@ -229,7 +232,9 @@ impl<'a> Work<'a> {
 
     async fn establish(&mut self, found: &Accounts, desired: &tools::DesiredAccount<'_>) -> Result<(), Failure> {
         let call = self.call;
-        if found.account.is_none() {
+        if found.account.is_none() && found.is_known {
+            self.create_beside_directory(found, desired).await?;
+        } else if found.account.is_none() {
             let argv = desired.useradd(found)?;
             let parents = call.text("home").filter(|_| call.flag("create_home") && !found.has_parent);
             if let (Some(home), Some(change)) = (parents, &call.change) {
@@ -240,7 +245,7 @@ impl<'a> Work<'a> {
                 self.set_password(&password).await?;
             }
             if let (Some(home), Some(change)) = (parents, &call.change) {
-                let new = Accounts::of(&call.probe, self.name, None, &[]).await?;
+                let new = Accounts::of(call, self.name, None, &[]).await?;
                 self.make_home(change, home, &owner(&new)).await?;
             }
             self.note("system", call.flag("system"));
@@ -261,11 +266,31 @@ impl<'a> Work<'a> {
             self.note("password", "NOT_LOGGING_PASSWORD");
         }
         let now = if self.changed && call.change.is_some() {
-            Accounts::of(&call.probe, self.name, call.text("home"), &[]).await?
+            Accounts::of(call, self.name, call.text("home"), &[]).await?
         } else {
             found.clone()
         };
         self.settle(&now, desired).await
+    }
+
+    /// Creates a local account whose name a directory has too. useradd refuses that, so libuser creates it, and the usual tools complete it.
+    async fn create_beside_directory(
+        &mut self,
+        found: &Accounts,
+        desired: &tools::DesiredAccount<'_>,
+    ) -> Result<(), Failure> {
+        self.tool(&desired.luseradd(found)?, None).await?;
+        let new = Accounts::of(self.call, self.name, None, &desired.group_names()).await?;
+        let argv = desired.usermod(&new)?;
+        if argv.len() > 2 {
+            self.tool(&argv, None).await?;
+        }
+        if let Some(password) = desired.first_password() {
+            self.set_password(&password).await?;
+        }
+        self.note("system", self.call.flag("system"));
+        self.note("create_home", self.call.flag("create_home"));
+        Ok(())
     }
 
     async fn set_password(&mut self, hash: &str) -> Result<(), Failure> {

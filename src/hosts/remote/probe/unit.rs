@@ -47,10 +47,22 @@ impl Probe {
     /// # Errors
     /// When the name is not valid, or systemd does not answer.
     pub async fn unit(&self, name: &str) -> Result<UnitState, RemoteError> {
+        self.shown_unit(name, PROPERTIES).await
+    }
+
+    /// Like [`Probe::unit`], with every property that has a value.
+    ///
+    /// # Errors
+    /// As for [`Probe::unit`].
+    pub async fn whole_unit(&self, name: &str) -> Result<UnitState, RemoteError> {
+        self.shown_unit(name, "--full").await
+    }
+
+    async fn shown_unit(&self, name: &str, option: &str) -> Result<UnitState, RemoteError> {
         let act = format!("systemctl show {name}");
         check_unit_name(&self.host, &act, name)?;
         let ran = self
-            .outwait_systemd(|| Job::new(&act, vec!["systemctl", "--no-pager", PROPERTIES, "show", "--", name]))
+            .outwait_systemd(|| Job::new(&act, vec!["systemctl", "--no-pager", option, "show", "--", name]))
             .await?;
         if !ran.success() {
             return Err(self.host.failed(&act, ran.words()));

@@ -107,12 +107,21 @@ async fn a_password_is_sent_when_it_is_asked_for_or_forced() {
 }
 
 #[tokio::test]
-async fn certificate_checks_cannot_be_disabled() {
+async fn an_unchecked_certificate_is_warned_of_once_for_each_place() {
     let bench = Bench::new();
-    for wrong in ["validate_certs: no", "validate_certs: 'false'"] {
-        let failure = bench.fails(&ROW, &format!("{{url: 'https://a/', {wrong}}}")).await;
-        assert!(failure.msg.contains("always checked"), "{}", failure.msg);
+    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    for more in
+        ["validate_certs: no", "validate_certs: no", "method: GET, validate_certs: 'false'", "validate_certs: yes"]
+    {
+        bench.fails(&ROW, &format!("{{url: 'https://127.0.0.1:{port}/', {more}}}")).await;
     }
+    let said = format!("{:?}", bench.said.lock().unwrap());
+    assert_eq!(said.matches("certificate is not checked").count(), 2, "{said}");
+}
+
+#[test]
+fn certificate_files_and_schemes_are_checked_before_the_run() {
+    let bench = Bench::new();
     bench.file("ca.pem", "");
     assert_eq!(bench.preflight(&ROW, "{url: 'https://a/', ca_path: ca.pem}").len(), 0);
     for wrong in ["ca_path: none.pem", "client_key: none.pem"] {

@@ -29,7 +29,7 @@ async fn wait_for_tells_started_from_stopped_ports() {
     assert_eq!((&done.result["state"], &done.result["port"]), (&json!("started"), &json!(open)));
     bench.ok(&ROW, &format!("{{port: {closed}, state: stopped, timeout: 20}}")).await;
     let failure = bench.fails(&ROW, &format!("{{port: {closed}, timeout: 0}}")).await;
-    assert!(failure.msg.contains(&format!("timeout when waiting for 127.0.0.1:{closed}")), "{}", failure.msg);
+    assert!(failure.msg.contains(&format!("Timeout when waiting for 127.0.0.1:{closed}")), "{}", failure.msg);
     let failure = bench.fails(&ROW, &format!("{{port: {open}, state: absent, timeout: 0, msg: still there}}")).await;
     assert_eq!(failure.msg, "still there");
 }
@@ -70,6 +70,22 @@ async fn a_timeout_alone_is_a_pause_that_a_stop_request_ends() {
     let failure = bench.fails(&ROW, "{timeout: 600}").await;
     assert_eq!(failure.fault, Fault::Stopped);
     assert!(began.elapsed() < Duration::from_secs(60));
+}
+
+#[tokio::test]
+async fn a_port_is_drained_when_no_connection_counts() {
+    let bench = Bench::new();
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let drained = format!("port: {}, state: drained, timeout: 0", listener.local_addr().unwrap().port());
+    bench.ok(&ROW, &format!("{{{drained}}}")).await;
+    let _client = std::net::TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+    let _server = listener.accept().unwrap();
+    for more in ["", "host: 0.0.0.0", "host: localhost"] {
+        assert!(bench.fails(&ROW, &format!("{{{drained}, {more}}}")).await.msg.ends_with(" to drain"), "{more}");
+    }
+    for more in ["exclude_hosts: [127.0.0.1]", "host: 127.0.0.2", "active_connection_states: [TIME_WAIT]"] {
+        bench.ok(&ROW, &format!("{{{drained}, {more}}}")).await;
+    }
 }
 
 #[test]

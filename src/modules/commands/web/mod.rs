@@ -1,6 +1,6 @@
 //! HTTP requests of modules, sent through the session's tunnel, so that the host's own network is used and the host needs no client program.
 //!
-//! Differs from Ansible: certificates are always checked; the files of `client_cert` and `client_key` are on the control machine, so that no key has to
+//! Differs from Ansible: `ciphers` has no effect; the files of `client_cert` and `client_key` are on the control machine, so that no key has to
 //! be on the host; a password is sent only with basic authentication, and not to the server that another one redirects to.
 
 mod jar;
@@ -22,8 +22,11 @@ use tempfile::NamedTempFile;
 
 use crate::contract::row::{Argument, Shape};
 use crate::events::Fault;
-use crate::remote::{HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpSink, Scheme, Tls};
+use crate::remote::{
+    HttpError, HttpErrorKind, HttpProxy, HttpRequest, HttpResponse, HttpRoute, HttpSink, Scheme, ServerCheck, Tls,
+};
 use crate::writing::local;
+use crate::writing::results::warn_once;
 use crate::{Call, Failure};
 use jar::Jar;
 pub(crate) use surroundings::Surroundings;
@@ -36,11 +39,10 @@ const REDIRECTS: usize = 10;
 /// The slowest link over which a body is sent: for each of these portions the request may take one more second.
 const BYTES_PER_S: usize = 64 * 1024;
 
-/// Certificates are checked whatever the task says.
+/// Whether the server's certificate is checked.
 pub(crate) const VALIDATE_CERTS: Argument =
-    Argument::new("validate_certs", Shape::Bool, "certificates are always checked")
-        .default("yes")
-        .refused("certificates are always checked; let the host trust the authority that signed the server's");
+    Argument::new("validate_certs", Shape::Bool, "check the server's certificate; `no` causes a warning")
+        .default("yes");
 
 /// The arguments that all modules with a URL share.
 pub(crate) const ARGUMENTS: [Argument; 12] = [
@@ -49,13 +51,17 @@ pub(crate) const ARGUMENTS: [Argument; 12] = [
     Argument::new("unredirected_headers", Shape::List, "headers that are not sent after a redirect"),
     Argument::new("force_basic_auth", Shape::Bool, "send the password with the first request").default("no"),
     Argument::new("use_netrc", Shape::Bool, "use the passwords in the host's ~/.netrc").default("yes"),
-    Argument::new("use_proxy", Shape::Bool, "fail if the host's environment names a proxy for the URL").default("yes"),
+    Argument::new("use_proxy", Shape::Bool, "use the proxy that the host's environment names for the URL")
+        .default("yes"),
     Argument::new("decompress", Shape::Bool, "decompress a response that was compressed with gzip").default("yes"),
     Argument::new("client_cert", Shape::Path, "a local file with the client certificate, in PEM"),
     Argument::new("client_key", Shape::Path, "a local file with the certificate's key, in PEM"),
     VALIDATE_CERTS,
-    Argument::new("ciphers", Shape::List, "the ciphers of TLS")
-        .refused("quorate offers only ciphers that are safe with TLS 1.2 and 1.3"),
+    Argument::new(
+        "ciphers",
+        Shape::List,
+        "has no effect but a warning: quorate offers the safe ciphers of TLS 1.2 and 1.3",
+    ),
     Argument::new("use_gssapi", Shape::Bool, "authenticate with Kerberos")
         .default("no")
         .refused("quorate supports only basic authentication"),
@@ -167,7 +173,7 @@ impl<'c> Client<'c> {
         usual("User-Agent", call.text("http_agent").unwrap_or("ansible-httpget"));
         // Servers may send compressed responses all the same.
         usual("Accept-Encoding", "identity");
-        let authorities = url.starts_with("https:") && call.text("ca_path").is_none();
+        let authorities = url.starts_with("https:") && call.text("ca_path").is_none() && is_checked(call);
         Ok(Self {
             call,
             follow,
@@ -192,9 +198,10 @@ impl<'c> Client<'c> {
             let known = target.may_know_secrets_of(&first);
             let login = self.login(&target).filter(|_| known);
             let request = self.request(&target, &order, login.as_deref().filter(|_| authorized)).await?;
+            let route = self.route(&target)?;
             let answer = match sink.as_deref_mut() {
-                Some(sink) => self.call.probe.http_into(request, sink).await,
-                None => self.call.probe.http(request).await,
+                Some(sink) => self.call.probe.http_on_route(request, &route, Some(sink)).await,
+                None => self.call.probe.http_on_route(request, &route, None).await,
             };
             let mut response = answer.map_err(|error| unanswered(&error))?;
             if self.call.flag("decompress") {
@@ -253,18 +260,18 @@ impl<'c> Client<'c> {
         Some(basic(&user, &password))
     }
 
+    /// Returns how the target is reached: through the proxy that the host's environment names, unless the task says otherwise.
+    fn route(&self, target: &Target) -> Result<HttpRoute, Failure> {
+        let is_direct =
+            self.call.args.get("use_proxy") == Some(&Value::Bool(false)) || self.call.text("unix_socket").is_some();
+        Ok(HttpRoute {
+            server: if is_checked(self.call) { ServerCheck::Checked } else { ServerCheck::Unchecked },
+            proxy: self.host.proxy(target).filter(|_| !is_direct).map(proxy).transpose()?,
+        })
+    }
+
     async fn request(&mut self, target: &Target, order: &Order, login: Option<&str>) -> Result<HttpRequest, Failure> {
         let socket = self.call.text("unix_socket");
-        if self.call.flag("use_proxy")
-            && socket.is_none()
-            && let Some(proxy) = self.host.proxy(target)
-        {
-            let what = format!(
-                "the host's environment names the proxy {proxy}, and quorate does not use proxies; set `use_proxy: no` if the host reaches {} without it",
-                target.address
-            );
-            return Err(Failure::new(Fault::Failed, what));
-        }
         let mut request = target.request();
         request.method.clone_from(&order.method);
         request.body.clone_from(&order.body);
@@ -337,6 +344,18 @@ impl<'c> Client<'c> {
         // The certificate's file may contain the key as well.
         let key_pem = key_pem.or_else(|| cert_pem.clone());
         let key_pem = key_pem.map(|key| SecretString::from(String::from_utf8_lossy(&key).into_owned()));
+        if self.call.args.contains_key("ciphers") {
+            warn_once(
+                self.call,
+                "ciphers",
+                "`ciphers` has no effect: quorate offers the safe ciphers of TLS 1.2 and 1.3",
+            )?;
+        }
+        if !is_checked(self.call) {
+            let text = "`validate_certs: no`: the server's certificate is not checked, so others can read and change this request";
+            warn_once(self.call, "validate_certs", text)?;
+            return Ok(Tls { ca_pem: None, known_pem: None, cert_pem, key_pem, server_names: Vec::new() });
+        }
         let ca_pem = match self.call.text("ca_path") {
             Some(name) => read(name)?,
             None => {
@@ -352,6 +371,20 @@ impl<'c> Client<'c> {
         }
         Ok(Tls { ca_pem: Some(ca_pem), known_pem: None, cert_pem, key_pem, server_names: Vec::new() })
     }
+}
+
+/// Reads the value of a variable such as `https_proxy`. No message quotes it, since it may contain a password.
+fn proxy(url: &str) -> Result<HttpProxy, Failure> {
+    let whole = if url.contains("://") { url.to_owned() } else { format!("http://{url}") };
+    let Ok(Target { address, port, login, .. }) = Target::from_url(&whole) else {
+        return Err(Failure::new(Fault::Failed, "the proxy in the host's environment is not an http:// URL"));
+    };
+    Ok(HttpProxy { address, port, authorization: login.map(|(user, password)| basic(&user, &password).into()) })
+}
+
+/// Whether the certificates of servers are checked, as they are for modules without `validate_certs`.
+fn is_checked(call: &Call<'_>) -> bool {
+    call.args.get("validate_certs") != Some(&Value::Bool(false))
 }
 
 /// Returns the value of an `Authorization` header.

@@ -29,7 +29,6 @@ async fn a_wrong_id_or_a_wrong_key_fails() {
         ("{id: '0123456789ABCDEF', file: $D/key.asc, keyring: $D/own.gpg}", "is not 0123456789ABCDEF"),
         ("{file: $D/text, keyring: $D/own.gpg}", "is not an OpenPGP public key"),
         ("{keyserver: example.com}", "Missing key_id"),
-        ("{url: 'https://example.com/x', validate_certs: no}", "always checked"),
     ] {
         let failure = bench.fails(&ROW, args).await;
         assert!(failure.msg.contains(msg), "{args}: {}", failure.msg);

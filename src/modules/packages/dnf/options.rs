@@ -64,7 +64,8 @@ pub(super) fn program(call: &Call<'_>, name: &str) -> Result<Vec<String>, Failur
     if let Some(best) = is("best").or_else(|| is("nobest").map(|no| !no)) {
         set("best", best);
     }
-    if !call.flag("sslverify") {
+    let has_url = list(call, "name").iter().any(|name| name.starts_with("https://"));
+    if !call.flag("sslverify") || (has_url && !call.flag("validate_certs")) {
         set("sslverify", false);
     }
     set("install_weak_deps", call.flag("install_weak_deps"));

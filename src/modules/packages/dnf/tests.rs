@@ -104,7 +104,6 @@ async fn what_dnf_refuses_fails() {
         ("{name: 'one two'}", "has spaces"),
         ("{name: one, autoremove: yes, state: present}", "Autoremove should be used alone"),
         ("{name: /one.rpm, state: absent}", "Cannot remove paths"),
-        ("{name: 'https://x/one.rpm', validate_certs: no}", "sslverify: no"),
     ] {
         let failure = bench.fails(&ROW, args).await;
         assert!(failure.msg.contains(msg), "{args}: {}", failure.msg);

@@ -11,12 +11,15 @@ case "$*" in
     [ -e "$dir/known" ] || { echo LoadState=not-found; echo ActiveState=inactive; exit 0; }
     echo LoadState=loaded; echo ActiveState=$(cat "$dir/active"); echo UnitFileState=$(cat "$dir/enabled")
     echo TimeoutStartUSec=1min 30s; echo TimeoutStopUSec=1min 30s
+    [ ! -e "$dir/script" ] || { echo SourcePath=/etc/init.d/zk; }
     exit 0 ;;
+*is-enabled*) [ "$(cat "$dir/script")" = enabled ]; exit ;;
 esac
 echo "$*" >> "$dir/calls"
 case "$*" in
 *" start "* | *" restart "*) echo active > "$dir/active" ;;
 *" stop "*) echo inactive > "$dir/active" ;;
+*able" -- zk") case $* in *" enable "*) echo enabled ;; *) echo disabled ;; esac > "$dir/script" ;;
 *" enable "*) echo enabled > "$dir/enabled" ;;
 *" disable "*) echo disabled > "$dir/enabled" ;;
 *" reload "*) echo "Job failed" >&2; exit 1 ;;
@@ -74,6 +77,34 @@ async fn a_missing_unit_fails_except_after_a_skipped_task_in_a_check_run() {
     assert!(bench.ok(&ROW, "{name: etcd, state: started, daemon_reload: yes}").await.changed);
     assert_eq!(bench.said.lock().unwrap().len(), 1);
     bench.fails(&ROW, "{name: 'etcd; rm -rf /', state: started}").await;
+}
+
+#[tokio::test]
+async fn the_unit_of_an_init_script_is_enabled_and_disabled() {
+    let mut bench = bench();
+    bench.file("enabled", "generated\n");
+    assert!(!bench.ok(&ROW, "{name: zk, enabled: no}").await.changed, "other generated units cannot be disabled");
+    bench.file("script", "disabled\n");
+    bench.converges(&ROW, "{name: zk, enabled: yes}").await;
+    bench.converges(&ROW, "{name: zk, enabled: no}").await;
+}
+
+#[tokio::test]
+async fn arguments_for_init_scripts_are_ignored_with_a_warning() {
+    let bench = bench();
+    let done = bench.ok(&ROW, "{name: etcd, state: restarted, use: systemd, sleep: 600, pattern: etcd}").await;
+    assert_eq!(done.result["state"], Value::from("started"));
+    assert_eq!(bench.said.lock().unwrap().len(), 2);
+}
+
+#[tokio::test]
+async fn scope_force_and_reexec_reach_systemctl() {
+    let mut bench = bench();
+    bench.converges(&ROW, "{name: app, state: started, enabled: yes, scope: user, force: yes}").await;
+    assert!(!bench.ok(&ROW, "{daemon_reexec: yes}").await.changed);
+    let calls = bench.read("calls").replace("--no-pager --no-ask-password ", "");
+    assert_eq!(calls, "--user --force enable -- app\n--user start -- app\n--system daemon-reexec\n");
+    bench.fails(&ROW, "{name: 'a*', state: stopped, scope: user}").await;
 }
 
 #[test]

@@ -114,6 +114,21 @@ impl<'a> DesiredAccount<'a> {
         Ok(argv.ending_with(self.name))
     }
 
+    /// The command of libuser that creates the account, with what cannot be changed afterwards. The home is created later.
+    pub(super) fn luseradd(&self, found: &Accounts) -> Result<Vec<String>, Failure> {
+        let mut argv = Words::new("luseradd");
+        if let Some(uid) = self.int("uid") {
+            argv.option("-u", uid);
+        }
+        if let Some(group) = self.call.text("group") {
+            self.check_group(found, group)?;
+            argv.option("-g", group);
+        }
+        argv.flag("-r", self.call.flag("system"));
+        argv.flag("-M", true);
+        Ok(argv.ending_with(self.name))
+    }
+
     /// The password of a new account.
     pub(super) fn first_password(&self) -> Option<String> {
         let password = self.call.text("password")?;

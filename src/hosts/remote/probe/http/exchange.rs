@@ -15,7 +15,7 @@ use hyper::{Method, Request, Response, Uri};
 use hyper_util::rt::TokioIo;
 use tokio::io::AsyncWriteExt as _;
 
-use super::{Fault, HttpErrorKind, HttpRequest, HttpResponse, Scheme, Sink, tls, trust};
+use super::{Fault, HttpErrorKind, HttpRequest, HttpResponse, HttpRoute, Scheme, Sink, tls, trust};
 use crate::transport::{ByteStream, ExecError, Session};
 
 /// The maximum size of status line and headers together; etcd's are below 1 KiB, and curl accepts 300 KiB at most.
@@ -26,14 +26,22 @@ pub(super) async fn ask(
     session: &dyn Session,
     request: &HttpRequest,
     sink: Option<Sink<'_>>,
+    route: &HttpRoute,
 ) -> Result<HttpResponse, Fault> {
-    let message = message(request)?;
+    let mut message = message(request)?;
     // Errors on our side are found before the host is asked.
     let tls = match request.scheme {
         Scheme::Http => None,
-        Scheme::Https => Some(tls::Connector::new(request)?),
+        Scheme::Https => Some(tls::Connector::new(request, route.server)?),
     };
-    let tunnel = step(request, session.tunnel(&request.address, request.port)).await?.map_err(no_tunnel)?;
+    let (address, port) =
+        route.proxy.as_ref().map_or((&request.address, request.port), |proxy| (&proxy.address, proxy.port));
+    let mut tunnel = step(request, session.tunnel(address, port)).await?.map_err(no_tunnel)?;
+    match &route.proxy {
+        Some(proxy) if tls.is_some() => step(request, proxy.connect(&mut tunnel, request)).await??,
+        Some(proxy) => proxy.readdress(&mut message, request)?,
+        None => {}
+    }
     let stream: Box<dyn ByteStream> = match tls {
         None => tunnel,
         Some(tls) => Box::new(step(request, tls.connect(tunnel)).await?.map_err(|error| seen(&error))?),

@@ -15,7 +15,9 @@ pub(super) async fn ask(session: &dyn Session, request: &HttpRequest) -> Result<
     let head = Request::builder().method(request.method.as_str()).uri(request.url());
     let head = request.headers.iter().fold(head, |head, (name, value)| head.header(name, value));
     let head = head.body(()).map_err(|error| Fault { kind: HttpErrorKind::Request, text: error.to_string() })?;
-    let tls = (request.scheme == Scheme::Https).then(|| tls::Connector::new(request)).transpose()?;
+    let tls = (request.scheme == Scheme::Https)
+        .then(|| tls::Connector::new(request, super::ServerCheck::Checked))
+        .transpose()?;
     let tunnel = session.tunnel(&request.address, request.port).await.map_err(no_tunnel)?;
     let stream: Box<dyn ByteStream> = match tls {
         Some(tls) => Box::new(tls.for_http2().connect(tunnel).await.map_err(|error| seen(&error))?),

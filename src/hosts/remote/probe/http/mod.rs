@@ -2,6 +2,7 @@
 
 mod exchange;
 mod http2;
+mod proxy;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -14,6 +15,8 @@ use hyper::Version;
 use secrecy::SecretString;
 use tokio::io::AsyncWrite;
 
+#[doc(hidden)]
+pub use self::proxy::HttpProxy;
 use super::Probe;
 use crate::transport::{BoxFuture, ExecError};
 
@@ -117,6 +120,27 @@ pub struct HttpError {
     pub text: String,
 }
 
+/// Whether a server must prove who it is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum ServerCheck {
+    /// Its certificate must be trusted.
+    #[default]
+    Checked,
+    /// Any certificate is accepted.
+    Unchecked,
+}
+
+/// What an operator's task may ask of its own requests. quorate's requests always go directly to their server, and check its certificate.
+#[derive(Clone, Debug, Default)]
+#[doc(hidden)]
+pub struct HttpRoute {
+    /// Whether the server's certificate is checked.
+    pub server: ServerCheck,
+    /// The proxy through which the request goes.
+    pub proxy: Option<HttpProxy>,
+}
+
 impl HttpRequest {
     /// A GET with a limit of 5 s and 1 MiB: a healthy etcd answers within milliseconds and with a few KiB, even on a loaded host; both limits are for
     /// one that is not healthy.
@@ -173,21 +197,26 @@ impl Probe {
     /// # Errors
     /// When there is no valid answer; see [`HttpErrorKind`].
     pub async fn http(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        self.http_by(request, Version::HTTP_11).await
+        self.http_by(request, Version::HTTP_11, &HttpRoute::default()).await
     }
 
     /// Sends the request over HTTP/2 with TLS. Trailers follow the headers of the answer.
     #[doc(hidden)]
     pub async fn http2(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        self.http_by(request, Version::HTTP_2).await
+        self.http_by(request, Version::HTTP_2, &HttpRoute::default()).await
     }
 
-    async fn http_by(&self, request: HttpRequest, version: Version) -> Result<HttpResponse, HttpError> {
+    async fn http_by(
+        &self,
+        request: HttpRequest,
+        version: Version,
+        route: &HttpRoute,
+    ) -> Result<HttpResponse, HttpError> {
         let first = Instant::now();
         let mut attempts = 0;
         loop {
             attempts += 1;
-            let answer = self.http_once(request.clone(), version).await;
+            let answer = self.http_once(request.clone(), version, route).await;
             let Err(HttpError { kind: HttpErrorKind::Lost(lost), .. }) = &answer else { return answer };
             let may = request.question && self.host.repeats;
             if !may || !self.host.session().again(lost, attempts, first).await {
@@ -203,14 +232,33 @@ impl Probe {
     /// # Errors
     /// As for [`Probe::http`], and when the sink fails.
     pub async fn http_into(&self, request: HttpRequest, sink: Sink<'_>) -> Result<HttpResponse, HttpError> {
-        let answer = exchange::ask(self.host.session(), &request, Some(sink)).await;
+        self.http_on_route(request, &HttpRoute::default(), Some(sink)).await
+    }
+
+    /// Sends the request of an operator's task like [`Probe::http_into`], or without a sink like [`Probe::http`].
+    #[doc(hidden)]
+    pub async fn http_on_route(
+        &self,
+        request: HttpRequest,
+        route: &HttpRoute,
+        sink: Option<Sink<'_>>,
+    ) -> Result<HttpResponse, HttpError> {
+        if sink.is_none() {
+            return self.http_by(request, Version::HTTP_11, route).await;
+        }
+        let answer = exchange::ask(self.host.session(), &request, sink, route).await;
         answer.map_err(|fault| self.fault(fault, request))
     }
 
-    async fn http_once(&self, request: HttpRequest, version: Version) -> Result<HttpResponse, HttpError> {
+    async fn http_once(
+        &self,
+        request: HttpRequest,
+        version: Version,
+        route: &HttpRoute,
+    ) -> Result<HttpResponse, HttpError> {
         let asked: BoxFuture<'_, _> = match version {
             Version::HTTP_2 => Box::pin(http2::ask(self.host.session(), &request)),
-            _ => Box::pin(exchange::ask(self.host.session(), &request, None)),
+            _ => Box::pin(exchange::ask(self.host.session(), &request, None, route)),
         };
         let answer = match tokio::time::timeout(request.deadline, asked).await {
             Ok(answer) => answer,

@@ -4,13 +4,14 @@ use std::io;
 use std::sync::Arc;
 
 use rustls::ClientConfig;
+use rustls::client::danger::ServerCertVerifier;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{PrivateKeyDer, ServerName};
 use secrecy::ExposeSecret;
 use tokio_rustls::client::TlsStream;
 
-use super::trust::{self, Trust, certificates};
-use super::{Fault, HttpErrorKind, HttpRequest, Tls};
+use super::trust::{self, AnyServer, Trust, certificates};
+use super::{Fault, HttpErrorKind, HttpRequest, ServerCheck, Tls};
 use crate::transport::ByteStream;
 
 /// TLS settings that were checked before anything is sent.
@@ -20,15 +21,21 @@ pub(super) struct Connector {
 }
 
 impl Connector {
-    pub(super) fn new(request: &HttpRequest) -> Result<Self, Fault> {
+    pub(super) fn new(request: &HttpRequest, server: ServerCheck) -> Result<Self, Fault> {
         let Some(tls) = &request.tls else { return Err(fault("https without trusted authorities")) };
         let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-        let trust = Trust::new(tls, &request.address, &provider)?;
-        let name = trust.name().cloned().ok_or_else(|| fault("the server's name is missing"))?;
+        let name = trust::names(tls, &request.address)?
+            .into_iter()
+            .next()
+            .ok_or_else(|| fault("the server's name is missing"))?;
+        let verifier: Arc<dyn ServerCertVerifier> = match server {
+            ServerCheck::Checked => Arc::new(Trust::new(tls, &request.address, &provider)?),
+            ServerCheck::Unchecked => Arc::new(AnyServer(provider.signature_verification_algorithms)),
+        };
         let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
         let builder = builder.map_err(|error| fault(error.to_string()))?;
         // `Trust` uses rustls' own check of certificates.
-        let builder = builder.dangerous().with_custom_certificate_verifier(Arc::new(trust));
+        let builder = builder.dangerous().with_custom_certificate_verifier(verifier);
         let config = match (&tls.cert_pem, &tls.key_pem) {
             (None, None) => builder.with_no_client_auth(),
             (Some(chain), Some(key)) => {

@@ -27,12 +27,7 @@ pub(super) struct Trust {
 
 impl Trust {
     pub(super) fn new(tls: &Tls, address: &str, provider: &Arc<CryptoProvider>) -> Result<Self, Fault> {
-        let names: Vec<&str> = tls.server_names.iter().map(String::as_str).collect();
-        let names = if names.is_empty() { vec![address] } else { names };
-        let name = |name: &str| {
-            ServerName::try_from(name.to_owned()).map_err(|_| fault(format!("{name:?} is not a valid TLS server name")))
-        };
-        let names = names.into_iter().map(name).collect::<Result<_, _>>()?;
+        let names = names(tls, address)?;
         let known = match &tls.known_pem {
             Some(pem) => certificates(pem, "the server's certificate")?,
             None => Vec::new(),
@@ -47,11 +42,6 @@ impl Trust {
             None => None,
         };
         Ok(Self { signed, names, known, algorithms: provider.signature_verification_algorithms })
-    }
-
-    /// The server name that is sent in the handshake.
-    pub(super) fn name(&self) -> Option<&ServerName<'static>> {
-        self.names.first()
     }
 
     /// Whether an authority has signed the certificate for one of the names.
@@ -82,6 +72,16 @@ impl Trust {
         }
         outcome
     }
+}
+
+/// Returns the names of the server. The first is sent in the handshake.
+pub(super) fn names(tls: &Tls, address: &str) -> Result<Vec<ServerName<'static>>, Fault> {
+    let names: Vec<&str> = tls.server_names.iter().map(String::as_str).collect();
+    let names = if names.is_empty() { vec![address] } else { names };
+    let name = |name: &str| {
+        ServerName::try_from(name.to_owned()).map_err(|_| fault(format!("{name:?} is not a valid TLS server name")))
+    };
+    names.into_iter().map(name).collect()
 }
 
 /// Whether a certificate was refused for a form that today's rules forbid and that was allowed at the time of etcd 2: its host in the common name
@@ -138,6 +138,46 @@ impl ServerCertVerifier for Trust {
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.algorithms.supported_schemes()
+    }
+}
+
+/// Accepts every server. Its signatures are not checked either: they prove nothing without a trusted certificate, and rustls cannot read the key of a
+/// certificate of version 1, which many appliances have.
+#[derive(Debug)]
+pub(super) struct AnyServer(pub(super) WebPkiSupportedAlgorithms);
+
+impl ServerCertVerifier for AnyServer {
+    fn verify_server_cert(
+        &self,
+        _: &CertificateDer<'_>,
+        _: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        _: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        Ok(HandshakeSignatureValid::assertion())
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        _: &[u8],
+        _: &CertificateDer<'_>,
+        _: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        Ok(HandshakeSignatureValid::assertion())
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.0.supported_schemes()
     }
 }
 

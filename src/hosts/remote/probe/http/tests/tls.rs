@@ -11,7 +11,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpListener;
 
 use super::{HttpError, HttpErrorKind, HttpRequest, HttpResponse, Scheme, probe};
-use crate::remote::Tls;
+use crate::remote::{HttpProxy, HttpRoute, ServerCheck, Tls};
 
 /// Certificates made by openssl for one test.
 struct Authority(tempfile::TempDir);
@@ -169,6 +169,42 @@ async fn a_pinned_certificate_must_be_valid_and_of_the_right_authority() {
     authority.issue("server", "IP:127.0.0.1", 10);
     let said = is_tls(ask(authority.serve(false).await, known(&Authority::new())).await);
     assert!(said.contains("none of the authorities has signed it"), "{said}");
+}
+
+#[tokio::test]
+async fn only_an_unchecked_request_accepts_any_certificate() {
+    let authority = Authority::new();
+    authority.issue("server", "DNS:elsewhere", -1);
+    let nothing = Tls { ca_pem: None, ..authority.trusted() };
+    let request = HttpRequest::get(Scheme::Https, "127.0.0.1", authority.serve(false).await, "/health");
+    let request = HttpRequest { tls: Some(nothing), ..request };
+    assert!(probe().http(request.clone()).await.is_err());
+    let route = HttpRoute { server: ServerCheck::Unchecked, proxy: None };
+    assert_eq!(probe().http_on_route(request, &route, None).await.unwrap().status, 200);
+}
+
+#[tokio::test]
+async fn a_proxy_connects_to_the_server_whose_certificate_is_checked() {
+    let authority = Authority::new();
+    authority.issue("server", "DNS:far.invalid", 10);
+    let server = authority.serve(false).await;
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let proxy =
+        HttpProxy { address: "127.0.0.1".to_owned(), port: listener.local_addr().unwrap().port(), authorization: None };
+    tokio::spawn(async move {
+        let (mut client, _) = listener.accept().await.unwrap();
+        let expected = b"CONNECT far.invalid:443 HTTP/1.1\r\nHost: far.invalid:443\r\n\r\n";
+        let mut order = vec![0; expected.len()];
+        tokio::io::AsyncReadExt::read_exact(&mut client, &mut order).await.unwrap();
+        assert_eq!(order, expected);
+        client.write_all(b"HTTP/1.1 200 Connected\r\n\r\n").await.unwrap();
+        let mut server = tokio::net::TcpStream::connect(("127.0.0.1", server)).await.unwrap();
+        let _ = tokio::io::copy_bidirectional(&mut client, &mut server).await;
+    });
+    let request =
+        HttpRequest { tls: Some(authority.trusted()), ..HttpRequest::get(Scheme::Https, "far.invalid", 443, "/") };
+    let route = HttpRoute { proxy: Some(proxy), ..HttpRoute::default() };
+    assert_eq!(probe().http_on_route(request, &route, None).await.unwrap().body, b"ok");
 }
 
 #[test]
