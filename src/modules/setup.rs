@@ -81,7 +81,7 @@ const fn row(name: &'static str, doc: &'static str) -> Row {
     Row {
         arguments: &ARGUMENTS,
         returns: &[("ansible_facts", "the facts, which are also variables of the host")],
-        facts: &[WITHOUT_PREFIX],
+        facts: &[WITHOUT_PREFIX, "gather_subset", "module_setup"],
         check: CheckMode::Runs,
         preflight_local: Some(misspelt),
         begins_anew: Retry::Always,

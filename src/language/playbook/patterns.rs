@@ -136,7 +136,7 @@ impl Replacement {
     /// Reads a replacement like Python: `\1`, `\g<1>`, `\g<name>`, `\n`, `\\`.
     ///
     /// # Errors
-    /// When a backslash has nothing behind it, or `\g` no name.
+    /// When a backslash has nothing or an unknown letter behind it, or `\g` no name.
     pub fn new(text: &str) -> Result<Self, PatternError> {
         let wrong = |what: &str| PatternError(what.to_owned());
         let (mut found, mut plain, mut rest) = (Vec::new(), String::new(), text);
@@ -145,6 +145,11 @@ impl Replacement {
             rest = rest.get(at + 1..).unwrap_or_default();
             let next = rest.chars().next().ok_or_else(|| wrong("the replacement ends in a backslash"))?;
             let mut size = next.len_utf8();
+            if let Some((character, digits)) = octal(rest) {
+                plain.push(character);
+                rest = rest.get(digits..).unwrap_or_default();
+                continue;
+            }
             let group = if next.is_ascii_digit() {
                 size = rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len()).min(2);
                 rest.get(..size)
@@ -158,12 +163,13 @@ impl Replacement {
             };
             match group {
                 Some(name) => found.extend([Piece::Text(take(&mut plain)), Piece::Group(name.to_owned())]),
-                None => plain.push(match next {
-                    'n' => '\n',
-                    't' => '\t',
-                    'r' => '\r',
-                    other => other,
-                }),
+                None => match escaped(next) {
+                    Some(character) => plain.push(character),
+                    None if next.is_ascii_alphabetic() => {
+                        return Err(wrong(&format!("bad escape \\{next} in the replacement")));
+                    }
+                    None => plain.extend(['\\', next]),
+                },
             }
             rest = rest.get(size..).unwrap_or_default();
         }
@@ -183,6 +189,22 @@ impl Replacement {
         };
         self.0.iter().map(piece).collect()
     }
+}
+
+/// Returns the character that a backslash and this one stand for.
+fn escaped(letter: char) -> Option<char> {
+    "\\abfnrtv"
+        .chars()
+        .zip("\\\x07\x08\x0c\n\r\t\x0b".chars())
+        .find(|(known, _)| *known == letter)
+        .map(|(_, meant)| meant)
+}
+
+/// Reads the octal number that a text begins with, and counts its digits. It is one if it begins with 0 or has three digits; otherwise it names a group.
+fn octal(text: &str) -> Option<(char, usize)> {
+    let digits = text.bytes().take(3).take_while(|digit| (b'0'..=b'7').contains(digit)).count();
+    let number = text.get(..digits).filter(|number| digits == 3 || number.starts_with('0'))?;
+    Some((char::from(u8::from_str_radix(number, 8).ok()?), digits))
 }
 
 #[cfg(test)]

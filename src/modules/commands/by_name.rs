@@ -33,8 +33,10 @@ pub(crate) fn find(call: &Call<'_>, name: &str) -> Option<String> {
     Some(if found.contains('.') { found } else { format!("ansible.legacy.{found}") })
 }
 
-/// Runs a module of the installed ansible-core in place of the task's own, with these arguments.
-pub(crate) async fn run(call: &Call<'_>, module: &str, args: Map<String, Value>) -> Result<Outcome, Failure> {
+/// Runs a module of the installed ansible-core in place of the task's own, with these arguments and its `module_defaults`.
+pub(crate) async fn run(call: &Call<'_>, module: &str, given: Map<String, Value>) -> Result<Outcome, Failure> {
+    let mut args = call.fleet.defaults_of(module)?;
+    args.extend(given);
     let Some(code) = foreign::ROW.module else {
         return Err(Failure::new(Fault::Bug, "Ansible's modules have no code"));
     };

@@ -95,6 +95,14 @@ pub trait Fleet: Send + Sync {
         let _ = (host, name);
         None
     }
+    /// The rendered `module_defaults` of a module to which the call passes its work on.
+    ///
+    /// # Errors
+    /// If they cannot be rendered.
+    fn defaults_of(&self, module: &str) -> Result<Map<String, Value>, Failure> {
+        let _ = module;
+        Ok(Map::new())
+    }
     /// A secret variable of a host, or what the operator entered instead if the host has none.
     fn secret(&self, host: &str, name: &str) -> Option<SecretString>;
     /// The values that modules keep in memory for the whole run.

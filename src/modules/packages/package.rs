@@ -63,6 +63,12 @@ impl Module for Package {
                 let msg = format!("Could not find a matching action for the \"{name}\" package manager.");
                 return Err(Failure::on(Fault::Failed, call.host, what).registered_as(msg));
             };
+            for (key, value) in call.fleet.defaults_of(row.name)? {
+                let argument = row.argument(&key);
+                if !call.args.keys().any(|given| argument.is_some_and(|argument| argument.is_called(given))) {
+                    call.args.insert(key, value);
+                }
+            }
             call.args = complete(row, call.args)?;
             match row.module {
                 Some(module) => module.run(call).await,

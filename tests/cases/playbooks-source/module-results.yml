@@ -19,6 +19,13 @@ files:
       - {replace: {path: "{{ d }}/latin", regexp: "é$", replace: "è", encoding: latin-1}}
       - {command: "od -An -tx1 latin"}
       - {find: {paths: "{{ d }}", patterns: "text,latin", contains: 'b\]$', read_whole_file: yes, encoding: latin-1}, register: found}
+      - {replace: {path: "{{ d }}/text", regexp: '^(new)$', replace: '\1\.\101\\\0'}}
+      - {replace: {path: "{{ d }}/text", regexp: new, replace: '\D'}, ignore_errors: yes}
+      - {command: "od -An -c text"}
+      - shell: |
+          echo a \
+            b \
+          c
       - {shell: {argv: [echo, "a  $b"]}}
       - {debug: {msg: "{{ found.files | map(attribute='path') | map('basename') }}"}}
       - ignore_errors: yes

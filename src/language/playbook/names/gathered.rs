@@ -57,6 +57,10 @@ pub fn gathered_in(
         if (*is_gathered && gathers) || is_guarded || is_defined || (is_in_dictionary && known.contains(fact)) {
             return None;
         }
+        // Other modules than `setup` may gather any fact.
+        if is_in_dictionary && gathers && known.contains("ansible_facts_modules") {
+            return None;
+        }
         let place = Templates::place_in(text, place, range);
         if *is_gathered {
             let message = format!("`{written}` is a fact of the host, and no play has gathered facts by then");

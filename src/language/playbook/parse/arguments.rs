@@ -70,10 +70,11 @@ pub(super) fn from_line(line: &str, keys: Keys) -> Result<Line, usize> {
                 rest_from = line.len() - line.get(word.end..).unwrap_or_default().trim_start().len();
                 parts.pairs.push((key.to_owned(), unquoted(&unescaped(value)).to_owned(), word));
             }
-            // A backslash that continued a line in YAML's folded text: the line feed behind it is a blank by now.
-            None if free_form && text == "\\" && !line.get(word.end..).unwrap_or_default().starts_with('\n') => {
+            // A backslash that continues a line goes with its line feed, which YAML may have folded into a blank, and with one blank of the indent.
+            None if free_form && text == "\\" => {
                 parts.text.push_str(line.get(rest_from..word.start).unwrap_or_default());
-                rest_from = (word.end + 1).min(line.len());
+                let is_indented = line.get(word.end..).unwrap_or_default().starts_with("\n ");
+                rest_from = (word.end + 1 + usize::from(is_indented)).min(line.len());
             }
             // A backslash that continues a line between arguments.
             None if !free_form && text == "\\" => {

@@ -40,7 +40,8 @@ pub(super) struct Searched {
 pub(super) async fn containing(call: &Call<'_>, pattern: &str, files: &[&Found]) -> Result<Searched, Failure> {
     let whole = call.flag("read_whole_file");
     let encoding = call.text("encoding");
-    let args: [&str; 3] = [&for_grep(pattern, whole), if whole { "-z" } else { "" }, &iconv_name(encoding.unwrap_or("utf-8"))];
+    let args: [&str; 3] =
+        [&for_grep(pattern, whole), if whole { "-z" } else { "" }, &iconv_name(encoding.unwrap_or("utf-8"))];
     let lines = ask(call, "search files", SEARCH, &args, files).await?;
     let matches: Vec<String> = lines.iter().filter_map(|line| line.strip_prefix('=')).map(ToOwned::to_owned).collect();
     let encoding = encoding.unwrap_or("utf-8 (Python default)");

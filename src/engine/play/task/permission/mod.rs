@@ -282,6 +282,14 @@ impl Fleet for CallFleet<'_> {
         self.prepared.fleet.var(host, name)
     }
 
+    fn defaults_of(&self, module: &str) -> Result<serde_json::Map<String, Value>, Failure> {
+        let entries = self.prepared.chain.iter().flat_map(|directives| &directives.module_defaults);
+        let Some(innermost) = entries.rev().find(|entry| entry.key == module) else {
+            return Ok(serde_json::Map::new());
+        };
+        Ok(self.scope.render(&innermost.value)?.as_object().cloned().unwrap_or_default())
+    }
+
     fn unreadable(&self, host: &str, name: &str) -> Option<String> {
         self.prepared.fleet.unreadable(host, name)
     }
