@@ -110,6 +110,8 @@ pub(super) fn search(connection: &Connection, path: &Path, text: &Source, extra:
         vault: connection.vault.vault.clone(),
         ansible: Ansible::of(connection.ansible_python.clone(), path.parent().unwrap_or(Path::new("")))
             .with_modules(&connection.module_path),
+        private_role_vars: set.private_role_vars,
+        ignores_include_keywords: set.ignores_unknown_keywords,
         playbook: usual.playbook,
     }
 }

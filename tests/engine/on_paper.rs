@@ -25,7 +25,7 @@ fn static_errors_are_reported_before_any_host_is_contacted() {
     assert!(said.contains("`config`"), "{said}");
     let said = refusals("- hosts: g\n  serial: 2\n  rolling: {guard: etcd}\n  tasks: []\n", |_| {});
     assert!(said.contains("one host at a time"), "{said}");
-    let said = refusals("- hosts: g\n  vars_files: [none.yml]\n  tasks: []\n", |_| {});
+    let said = refusals("- hosts: g\n  vars_files: [none.yml]\n  tasks: []\n", |options| options.strict = true);
     assert!(said.contains("no such file"), "{said}");
     let said = refusals(&play("debug: {msg: '{{ inventory_hostname | uper }}'}"), |_| {});
     assert!(said.contains("no filter `uper`") && said.contains("`upper`"), "{said}");

@@ -1,20 +1,19 @@
 //! Finds the hosts of each play.
 
-use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::engine::run::nodes::as_text;
+use crate::engine::run::nodes::{as_text, texts_of};
 use crate::engine::run::prepared::{Planned, Run};
-use crate::engine::run::scope::{HostScope, Lists, PlayScope};
+use crate::engine::run::scope::HostScope;
 use crate::engine::run::store::Store;
-use crate::engine::run::vars_files::VarsFiles;
 use crate::inventory::{Limit, PatternError, Place, Problem, Source, UnknownNames, Warning};
 use crate::playbook::{HostOrder, Play};
 
+use super::before_play::BeforePlay;
 use super::problems::with_help;
-use super::variable_files::files_of_play;
+use super::variable_files::files_without_hosts;
 
 /// Finds the hosts of each play.
 pub(super) fn plan(run: &Run) -> Result<(Vec<Planned>, Vec<String>), Vec<Problem>> {
@@ -32,35 +31,64 @@ pub(super) fn plan(run: &Run) -> Result<(Vec<Planned>, Vec<String>), Vec<Problem
         None => None,
     };
     for play in &run.playbook.plays {
-        match plan_play(run, play, limit.as_ref(), &mut found) {
+        match plan_play(run, play, limit.as_ref(), &Store::default(), &mut found) {
             Ok(planned) => plays.push(planned),
+            Err(_) if has_late_hosts(run, play) => plays.push(Planned {
+                name: as_text(&play.name.as_ref().unwrap_or(&play.hosts).to_json()),
+                skipped: Some("its hosts are known only when it starts".to_owned()),
+                folder: folder_of(run, play),
+                ..Planned::default()
+            }),
             Err(problem) => problems.push(problem),
         }
     }
     if problems.is_empty() { Ok((plays, found.into_iter().map(warning_text).collect())) } else { Err(problems) }
 }
 
-/// Finds the hosts of a play again, after tasks have added some.
-pub(crate) fn planned_again(run: &Run, play: &Play) -> Result<Planned, Problem> {
+/// Finds the hosts of a play again when it starts, with all that tasks have added and set.
+pub(crate) fn hosts_again(run: &Run, play: &Play, store: &Store) -> Result<Planned, Problem> {
     let mut found = Vec::new();
     let limit = run.options.limit.as_deref().and_then(|text| Limit::from_text(text, run.inventory(), &mut found).ok());
-    let mut planned = plan_play(run, play, limit.flatten().as_ref(), &mut found)?;
-    let (files, problems) = files_of_play(run, play, &planned, &mut HashMap::new());
-    planned.files = files;
-    problems.into_iter().next().map_or(Ok(planned), Err)
+    plan_play(run, play, limit.flatten().as_ref(), store, &mut found)
 }
 
-fn plan_play(run: &Run, play: &Play, limit: Option<&Limit>, found: &mut Vec<Warning>) -> Result<Planned, Problem> {
-    let store = Store::default();
-    let lists = Lists::default();
-    let files = VarsFiles::default();
-    let vars = play.directives.vars.as_slice();
-    let folder = folder_of(run, play);
-    let scope = PlayScope { name: "", folder: &folder, vars, files: &files, lists: &lists, turn: None };
-    let scope = HostScope { play: Some(scope), ..HostScope::new(run, &store, "") };
+pub(crate) fn is_first(run: &Run, play: &Play) -> bool {
+    run.playbook.plays.first().is_some_and(|first| std::ptr::eq(first, play))
+}
+
+/// Whether the tasks of earlier plays may change what the template in `hosts` gives. The hosts of a rolling play must be known before the run.
+pub(crate) fn has_late_hosts(run: &Run, play: &Play) -> bool {
+    let mut texts = Vec::new();
+    texts_of(&play.hosts, &mut texts);
+    if texts.is_empty() || play.rolling.is_some() || is_first(run, play) {
+        return false;
+    }
+    play.directives.vars.iter().for_each(|entry| texts_of(&entry.value, &mut texts));
+    texts.iter().any(|(text, _)| ["hostvars", "groups", "lookup", "query"].iter().any(|name| text.contains(name)))
+}
+
+fn plan_play(
+    run: &Run,
+    play: &Play,
+    limit: Option<&Limit>,
+    store: &Store,
+    found: &mut Vec<Warning>,
+) -> Result<Planned, Problem> {
+    let mut early = Planned { folder: folder_of(run, play), ..Planned::default() };
+    let mut templates = Vec::new();
+    [&play.hosts]
+        .into_iter()
+        .chain(&play.name)
+        .chain(&play.order_template)
+        .for_each(|node| texts_of(node, &mut templates));
+    if !templates.is_empty() {
+        early.files = files_without_hosts(run, play, &early, store);
+    }
+    let before = BeforePlay::of(run, play, &early);
+    let scope = HostScope { store, ..before.scope("") };
     let pattern = match run.templates.value(&play.hosts, &scope)? {
-        Value::String(pattern) => pattern,
-        Value::Array(parts) => parts.iter().map(|part| part.as_str().unwrap_or_default()).collect::<Vec<_>>().join(","),
+        Value::Array(parts) => parts.iter().map(as_text).collect::<Vec<_>>().join(","),
+        one @ (Value::String(_) | Value::Number(_)) => as_text(&one),
         other => return Err(Problem::new(&play.hosts.place, format!("`hosts` must be a pattern, not {other}"))),
     };
     let mut unmatched = Vec::new();
@@ -74,15 +102,26 @@ fn plan_play(run: &Run, play: &Play, limit: Option<&Limit>, found: &mut Vec<Warn
         }
     });
     let mut hosts: Vec<String> = selected.into_iter().map(ToOwned::to_owned).collect();
-    order(&mut hosts, play.order);
+    order(&mut hosts, order_of(play, &scope)?);
     let name = play.name.as_ref().and_then(|node| run.templates.value(node, &scope).ok());
-    let name = name.map(|value| as_text(&value));
+    let name = name.filter(|value| !value.is_null() && value != "").map(|value| as_text(&value));
     let skipped = hosts.is_empty().then(|| match limit {
         Some(_) => format!("no host of `{pattern}` is within --limit"),
         None => format!("`{pattern}` matches no host"),
     });
     let without_hosts = skipped.as_ref().map(|why| unknown.unwrap_or_else(|| Problem::new(&play.hosts.place, why)));
-    Ok(Planned { name: name.unwrap_or(pattern), hosts, skipped, without_hosts, files: VarsFiles::default(), folder })
+    let folder = early.folder.clone();
+    Ok(Planned { name: name.unwrap_or(pattern), hosts, skipped, without_hosts, folder, ..Planned::default() })
+}
+
+fn order_of(play: &Play, scope: &HostScope<'_>) -> Result<HostOrder, Problem> {
+    let Some(node) = &play.order_template else { return Ok(play.order) };
+    let value = scope.run.templates.value(node, scope)?;
+    let named = HostOrder::NAMES.into_iter().find(|(name, _)| value == *name).map(|(_, order)| order);
+    named.or(value.is_null().then_some(play.order)).ok_or_else(|| {
+        let known = HostOrder::NAMES.map(|(name, _)| name).join(", ");
+        Problem::new(&node.place, format!("unknown `order`: {value}")).help(format!("known values are {known}"))
+    })
 }
 
 /// Returns the first name in a pattern that is neither a host nor a group.

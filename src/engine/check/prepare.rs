@@ -25,11 +25,13 @@ pub(crate) fn checked(playbook: Playbook, inventory: Inventory, options: Options
         findings.problems.extend(problems);
         return Err(without_secrets(&run, findings.problems));
     }
+    let locked = locked_files(&mut run);
+    let of_files = read_vars_files(&mut run);
+    let lacks_files =
+        !locked.is_empty() || !of_files.problems.is_empty() || run.plays.iter().any(|play| play.files.is_open);
     findings.problems.extend(gathering::plan(&mut run));
-    let mut unread = locked_files(&mut run);
-    unread.extend(read_vars_files(&mut run));
-    let lacks_files = !unread.is_empty();
-    findings.problems.extend(unread);
+    findings.problems.extend(locked);
+    findings.append(of_files);
     let warnings = check_tasks(&run, lacks_files, &mut findings);
     run.warnings.extend(warnings);
     findings.remove_repeated();

@@ -96,8 +96,13 @@ fn of_missing(rule: &Rule<'_>, site: &Site<'_>, fault: Fault<'_>) -> Weight {
     if is_module && fault.is_optional {
         return Weight::Doubt;
     }
-    let caught_by = if task.module == "include_tasks" { CaughtBy::Rescue } else { CaughtBy::IgnoreErrors };
-    rule.weigh([task], Fault { caught_by, ..fault })
+    if task.include.is_none() {
+        return rule.weigh([task], Fault { caught_by: CaughtBy::IgnoreErrors, ..fault });
+    }
+    // A fault inside the file is there to stay, but an earlier task may make a file that is missing.
+    let is_absent = task.missing.as_ref().is_some_and(|own| own.place.source.name == task.place.source.name);
+    let lasts = !is_absent || !rule.sites.may_have_made_files(site, rule.plays);
+    rule.weigh([task], Fault { caught_by: CaughtBy::Rescue, fails: &|_, _| lasts, ..fault })
 }
 
 /// Whether a task reports a change whenever it succeeds.
@@ -178,8 +183,8 @@ fn names_of_handlers(play: &Play) -> Option<Vec<String>> {
 fn names_of(handler: &Handler) -> Vec<String> {
     let name = handler.task.name.as_ref().and_then(Node::as_str).unwrap_or(&handler.task.module).to_owned();
     let role = handler.around.iter().rev().find_map(|directives| directives.role.as_ref());
-    let full = role.map(|role| format!("{} : {name}", role.name));
-    std::iter::once(name).chain(full).chain(handler.listen.iter().cloned()).collect()
+    let names = role.map(|role| role.names_of(&name)).unwrap_or_else(|| vec![name]);
+    [names, handler.listen.clone()].concat()
 }
 
 fn rolling(play: &Play, guards: &AllGuards) -> Vec<Problem> {
@@ -260,7 +265,9 @@ fn tags_of<'p>(items: &'p [Item], known: &mut BTreeSet<&'p str>) {
 
 /// Returns why a task can only fail before its module is called: that module is missing, a keyword is wrong, or `notify` cannot be rendered.
 pub(crate) fn flaw(run: &Run, task: &Task, chain: &[&Directives]) -> Option<Problem> {
+    // An include looks for its file again: an earlier task may have made it.
     doubts::no_module(task)
+        .filter(|_| task.include.is_none())
         .or_else(|| chain.iter().find_map(|directives| directives.flaws.first()).cloned())
         .or_else(|| in_notify(run, chain))
 }

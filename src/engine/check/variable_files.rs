@@ -1,17 +1,20 @@
 //! Reads the `vars_files` of plays, and finds encrypted files of variables that no password opens.
 
 use std::collections::HashMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use serde_json::Value;
 
+use crate::engine::run::nodes::{merge, texts_of};
 use crate::engine::run::prepared::{Planned, Run};
-use crate::engine::run::scope::HostScope;
-use crate::engine::run::vars_files::{self, VarsFiles};
-use crate::inventory::{Node, NodeValue, Problem, Source, Vars, Vault, from_yaml, read_text};
-use crate::playbook::Play;
+use crate::engine::run::scope::{HostScope, PlayScope};
+use crate::engine::run::store::Store;
+use crate::engine::run::vars_files::{self, Awaited, VarsFiles, read_vars};
+use crate::inventory::{Node, Problem, Vars};
+use crate::playbook::{Play, paths_of_vars_file};
 
 use super::before_play::BeforePlay;
+use super::problems::{Findings, Weight};
 
 /// Finds the encrypted variables files that hosts of the run need and no password opens. Those of other hosts only get a warning.
 pub(super) fn locked_files(run: &mut Run) -> Vec<Problem> {
@@ -34,80 +37,139 @@ pub(super) fn locked_files(run: &mut Run) -> Vec<Problem> {
     needed
 }
 
-/// Reads the `vars_files` of every play for every host.
-pub(super) fn read_vars_files(run: &mut Run) -> Vec<Problem> {
-    let mut problems = Vec::new();
+/// Reads the `vars_files` of every play for every host. A file that is missing is skipped with a warning.
+pub(super) fn read_vars_files(run: &mut Run) -> Findings {
+    let mut findings = Findings::default();
+    let store = Store::default();
+    let mut reader = Reader::new(run, &store);
     let mut all = Vec::new();
-    let mut cache: HashMap<PathBuf, Vars> = HashMap::new();
     for (play, planned) in run.each_play() {
-        let (files, found) = files_of_play(run, play, planned, &mut cache);
-        problems.extend(found);
-        all.push(files);
+        all.push(reader.files_of_play(play, planned).unwrap_or_else(|problem| {
+            findings.problems.push(problem);
+            VarsFiles::default()
+        }));
     }
+    findings.add(if run.options.strict { Weight::Refusal } else { Weight::Caution }, reader.skipped);
     for (planned, files) in run.plays.iter_mut().zip(all) {
         planned.files = files;
     }
-    problems
+    findings
 }
 
-/// Reads the `vars_files` of a play, and returns what is wrong with them.
-pub(super) fn files_of_play(
-    run: &Run,
-    play: &Play,
-    planned: &Planned,
-    cache: &mut HashMap<PathBuf, Vars>,
-) -> (VarsFiles, Option<Problem>) {
-    let mut files = VarsFiles::default();
-    if play.vars_files.is_empty() {
-        return (files, None);
-    }
-    let (_, late) = vars_files::split(&play.vars_files);
-    let problem = files.add_late(late, |path, node| read_vars(path, node, &run.options.vault)).err();
-    for scope in BeforePlay::of(run, play, planned).scopes() {
-        match files_of_host(run, play, &scope, cache) {
-            Ok(vars) => files.known.insert(scope.host.to_owned(), vars),
-            Err(wrong) => return (files, problem.or(Some(wrong))),
-        };
-    }
-    (files, problem)
+/// Returns a play that is about to start, with its `vars_files` as they are now.
+pub(crate) fn with_files(run: &Run, play: &Play, planned: Planned, store: &Store) -> Result<Planned, Problem> {
+    let files = Reader::new(run, store).files_of_play(play, &planned)?;
+    Ok(Planned { files, ..planned })
 }
 
-fn files_of_host(
-    run: &Run,
-    play: &Play,
-    scope: &HostScope<'_>,
-    cache: &mut HashMap<PathBuf, Vars>,
-) -> Result<Vars, Problem> {
-    let mut merged = Vars::new();
-    for node in vars_files::split(&play.vars_files).0 {
-        let choices = match run.templates.value(node, scope)? {
-            Value::Array(list) => list,
-            one => vec![one],
-        };
-        let base = node.place.source.name.parent().unwrap_or(Path::new("")).to_path_buf();
-        let paths: Vec<PathBuf> = choices.iter().filter_map(Value::as_str).map(|path| base.join(path)).collect();
-        let Some(path) = paths.iter().find(|path| path.exists()) else {
-            let shown = paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join(", ");
-            return Err(Problem::new(&node.place, format!("no such file: {shown}"))
-                .help("Ansible silently skips missing vars files; quorate requires them"));
-        };
-        if !cache.contains_key(path) {
-            cache.insert(path.clone(), read_vars(path, node, &run.options.vault)?);
+/// Returns the variables of those `vars_files` that can be read before the play has hosts.
+pub(super) fn files_without_hosts(run: &Run, play: &Play, planned: &Planned, store: &Store) -> VarsFiles {
+    Reader::new(run, store).files_of_play(play, planned).unwrap_or_default()
+}
+
+/// Reads files of variables, each once.
+struct Reader<'r> {
+    run: &'r Run,
+    store: &'r Store,
+    read: HashMap<PathBuf, Vars>,
+    /// Why items of `vars_files` were skipped.
+    skipped: Vec<Problem>,
+}
+
+impl<'r> Reader<'r> {
+    fn new(run: &'r Run, store: &'r Store) -> Self {
+        Self { run, store, read: HashMap::new(), skipped: Vec::new() }
+    }
+
+    fn files_of_play(&mut self, play: &Play, planned: &Planned) -> Result<VarsFiles, Problem> {
+        let mut files = VarsFiles::default();
+        if play.vars_files.is_empty() {
+            return Ok(files);
         }
-        merged.extend(cache.get(path).cloned().unwrap_or_default());
+        let (early, late) = vars_files::split(&play.vars_files);
+        self.skipped.extend(files.add_late(late, &self.run.options.vault));
+        let before = BeforePlay::of(self.run, play, planned);
+        for scope in before.scopes() {
+            let vars = self.files_of_host(early, &HostScope { store: self.store, ..scope }, &mut files)?;
+            files.known.insert(scope.host.to_owned(), vars);
+        }
+        // The play's own keywords are rendered without a host. Names that need one are no fault there.
+        let skipped = self.skipped.len();
+        let scope = HostScope { store: self.store, ..before.scope("") };
+        let vars = self.files_of_host(early, &scope, &mut VarsFiles::default()).unwrap_or_default();
+        files.known.insert(String::new(), vars);
+        self.skipped.truncate(skipped);
+        Ok(files)
     }
-    Ok(merged)
+
+    /// Returns the variables of a host from these items. Files that do not exist are noted in `files`.
+    fn files_of_host(&mut self, items: &[Node], scope: &HostScope<'_>, files: &mut VarsFiles) -> Result<Vars, Problem> {
+        let mut merged = Vars::new();
+        let mut awaited: Vec<Awaited> = Vec::new();
+        for item in items {
+            let mut absent = Vec::new();
+            let path = match find(item, scope, &merged, &mut absent) {
+                Ok(path) => path,
+                Err(problem) => {
+                    files.is_open = true;
+                    self.skipped.push(problem.help("the file is skipped"));
+                    continue;
+                }
+            };
+            let Some(path) = path else {
+                self.skipped.push(no_file(item, &absent));
+                awaited.extend(absent.into_iter().rev());
+                continue;
+            };
+            if !self.read.contains_key(&path) {
+                self.read.insert(path.clone(), read_vars(&path, item, &self.run.options.vault)?);
+            }
+            let vars = self.read.get(&path).cloned().unwrap_or_default();
+            awaited.iter_mut().for_each(|file| file.shadowed.extend(vars.keys().cloned()));
+            add(&mut merged, vars, self.run.options.merges_hashes);
+        }
+        files.await_all(awaited);
+        Ok(merged)
+    }
 }
 
-fn read_vars(path: &Path, named: &Node, vault: &Vault) -> Result<Vars, Problem> {
-    let text = read_text(path)
-        .map_err(|error| Problem::new(&named.place, format!("can't read {}: {error}", path.display())))?;
-    let source = vault.source(Source::new(path, text))?;
-    let node = from_yaml(&source)?;
-    vault.hide(&node);
-    match node.value {
-        NodeValue::Mapping(entries) => Ok(entries.into_iter().map(|entry| (entry.key, entry.value)).collect()),
-        NodeValue::Null => Ok(Vars::new()),
-        _ => Err(Problem::new(&node.place, "a variables file must be a mapping").related(&named.place, "read here")),
+/// Returns the first file of an item that exists. Its name may use the variables of `earlier` files.
+fn find(
+    item: &Node,
+    scope: &HostScope<'_>,
+    earlier: &Vars,
+    absent: &mut Vec<Awaited>,
+) -> Result<Option<PathBuf>, Problem> {
+    let mut templates = Vec::new();
+    texts_of(item, &mut templates);
+    let mut files = VarsFiles::default();
+    files.known.extend((!templates.is_empty()).then(|| (scope.host.to_owned(), earlier.clone())));
+    let scope = HostScope { play: scope.play.map(|play| PlayScope { files: &files, ..play }), ..scope.clone() };
+    for choice in item.as_sequence().unwrap_or(std::slice::from_ref(item)) {
+        let rendered = scope.run.templates.value(choice, &scope)?;
+        let names = rendered.as_array().map_or(std::slice::from_ref(&rendered), Vec::as_slice);
+        let paths: Vec<PathBuf> =
+            names.iter().filter_map(Value::as_str).flat_map(|name| paths_of_vars_file(name, choice)).collect();
+        if let Some(path) = paths.iter().find(|path| path.exists()) {
+            return Ok(Some(path.clone()));
+        }
+        absent.push(Awaited::new(choice, rendered, paths));
+    }
+    Ok(None)
+}
+
+fn no_file(item: &Node, absent: &[Awaited]) -> Problem {
+    let paths: Vec<String> = absent.iter().filter_map(|file| Some(file.paths.last()?.display().to_string())).collect();
+    Problem::new(&item.place, format!("no such file: {}", paths.join(", ")))
+        .help("it is skipped, unless a task makes it")
+}
+
+/// Adds the variables of a later file. With `merges`, mappings of the same name are merged.
+fn add(all: &mut Vars, later: Vars, merges: bool) {
+    for (name, value) in later {
+        match all.get_mut(&name) {
+            Some(known) if merges => merge(known, value),
+            _ => drop(all.insert(name, value)),
+        }
     }
 }

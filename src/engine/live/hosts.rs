@@ -144,11 +144,9 @@ impl HostStates {
         }
     }
 
-    /// Performs `meta: clear_host_errors`.
-    pub(crate) fn clear_errors(&self) {
-        for state in self.0.lock().values_mut() {
-            *state = state.after_clearing();
-        }
+    /// Performs `meta: clear_host_errors` for these hosts.
+    pub(crate) fn clear_errors(&self, hosts: &[String]) {
+        hosts.iter().for_each(|host| self.update(host, HostState::after_clearing));
     }
 
     /// Returns the gravest of the faults by which these hosts were lost.

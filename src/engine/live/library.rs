@@ -17,8 +17,8 @@ pub(crate) struct Library {
     /// The variables and keywords of single includes.
     pub(crate) around: FrozenVec<Box<Directives>>,
     pub(crate) handlers: FrozenVec<Box<Handler>>,
-    /// The hosts that have included a role, each with the role's name.
-    pub(crate) ran: Mutex<HashSet<(String, String)>>,
+    /// What items of the current `add_host` or `group_by` have added. The inventory gets it when the task has ended.
+    pub(crate) added: Mutex<HashSet<String>>,
 }
 
 /// What a host includes by one task, or one item of its loop.

@@ -10,6 +10,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use crate::engine::live::members::Members;
 use crate::engine::run::halt::Halt;
 use crate::events::Kind;
+use crate::playbook::Task;
 use crate::transport::BoxFuture;
 
 use super::course::Group;
@@ -24,8 +25,8 @@ pub(crate) enum Started<'b> {
     AtWork,
     /// There was nothing to do, or the task is already done.
     Passed(Group<'b>),
-    /// The hosts run their handlers now.
-    Flush(Group<'b>),
+    /// These hosts of the group run their handlers now.
+    Flush(Group<'b>, Vec<String>),
     /// These hosts run their handlers, and then come to the task again.
     FlushFirst(Vec<String>),
     /// The role is over for these hosts of the group.
@@ -106,6 +107,15 @@ impl<'b> Work<'b> {
 
     pub(crate) fn is_empty(&self) -> bool {
         self.tasks.is_empty()
+    }
+
+    /// Whether a task already runs on as many hosts as its `throttle` allows, each of which has started it on its own.
+    pub(super) fn is_full(&self, task: &Task) -> bool {
+        let is_it =
+            |other: &Task| other.place.start == task.place.start && other.place.source.name == task.place.source.name;
+        let same: Vec<&Ended<'_>> =
+            self.tasks.iter().map(|own| &own.task).filter(|own| is_it(own.group.task)).collect();
+        same.iter().any(|own| same.len() >= own.about.width)
     }
 
     /// Returns the event that says that the last started task continues on the hosts that are still running it.

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use crate::events::Fault;
-use crate::playbook::{Directives, Task};
+use crate::playbook::{Directives, Role, Task};
 
 use super::steps::{Next, StepId, Steps};
 
@@ -25,12 +25,21 @@ pub(crate) struct Group<'b> {
     pub(crate) rescuable: bool,
 }
 
+impl<'b> Group<'b> {
+    /// Returns the role that the task belongs to.
+    pub(super) fn role(&self) -> Option<&'b Role> {
+        self.chain.iter().rev().find_map(|directives| directives.role.as_deref())
+    }
+}
+
 /// Where one host is in the play.
 #[derive(Debug, Default)]
 pub(crate) struct Position {
     pub(crate) at: StepId,
-    /// While the host runs its handlers, the handler from which it looks for the next one.
-    pub(crate) handlers: Option<usize>,
+    /// Whether the host is running its handlers.
+    pub(crate) is_flushing: bool,
+    /// The last handler that it has run since it started with them.
+    pub(crate) last_handler: Option<usize>,
     /// Whether the host stays at its step when it has run its handlers.
     pub(crate) stays: bool,
     /// Blocks in which the host failed without being rescued, and which it leaves through their `always`; with the fault if all hosts fail with it.
@@ -67,7 +76,7 @@ impl<'b> Course<'b> {
     /// Moves the host past its step, or past one handler of it.
     pub(super) fn pass(&mut self, host: &str, handler: Option<usize>) {
         let Some(place) = self.places.get_mut(host) else { return };
-        place.handlers = handler.map(|handler| handler + 1);
+        (place.is_flushing, place.last_handler) = (handler.is_some(), handler);
         if handler.is_none() && !std::mem::take(&mut place.stays) {
             place.at = self.steps.after(place.at);
         }
@@ -75,7 +84,7 @@ impl<'b> Course<'b> {
 
     /// Makes the hosts run their handlers now, and continue after that.
     pub(super) fn flush(&mut self, hosts: &[String]) {
-        hosts.iter().for_each(|host| self.place(host).handlers = Some(0));
+        hosts.iter().for_each(|host| self.place(host).is_flushing = true);
     }
 
     /// Makes the hosts run their handlers before their step.
@@ -98,7 +107,7 @@ impl<'b> Course<'b> {
     /// Moves a host out of a list in which it failed.
     pub(crate) fn leave(&mut self, host: &str, list: usize, fatal: Option<Fault>) {
         let Some(place) = self.places.get_mut(host) else { return };
-        place.handlers = None;
+        (place.is_flushing, place.last_handler) = (false, None);
         place.stays = false;
         place.at = match self.steps.after_failure(list) {
             Next::Rescue(at) => at,

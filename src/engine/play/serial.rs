@@ -52,6 +52,8 @@ fn batches(engine: &Engine<'_>, play: &Play, planned: &Planned) -> Result<Vec<Ve
 /// Returns the sizes of the batches; 0 means all remaining hosts. `None` if a size is not a number.
 fn sizes(serial: &Value, hosts: usize) -> Option<Vec<usize>> {
     match serial {
+        // `omit`.
+        Value::Null => Some(Vec::new()),
         Value::Array(list) => list.iter().map(|one| size(one, hosts)).collect(),
         one => Some(vec![size(one, hosts)?]),
     }

@@ -1,9 +1,9 @@
 //! A play as a sequence of steps: their order, and where a host continues when a task fails on it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use crate::engine::check::walk::within;
-use crate::playbook::{Block, Directives, Item, Play, Task};
+use crate::playbook::{Block, Directives, Item, Play, Role, Task};
 
 /// Names a step, and keeps naming it when tasks are included. The default is the play's first step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -53,8 +53,6 @@ struct Parts {
     rescue: Option<StepId>,
     always: StepId,
     over: StepId,
-    /// Whether it is a role.
-    is_role: bool,
 }
 
 /// Where a failed host continues.
@@ -87,6 +85,8 @@ pub(crate) struct Steps<'p> {
     order: Vec<StepId>,
     lists: Vec<Part>,
     blocks: Vec<Parts>,
+    /// The blocks that are roles, by their numbers.
+    roles: HashMap<usize, &'p Role>,
 }
 
 impl<'p> Steps<'p> {
@@ -110,7 +110,7 @@ impl<'p> Steps<'p> {
     fn add_section(&mut self, play: &'p Play, items: &'p [Item]) {
         let list = self.add_list(Part::Section { handlers: StepId::END });
         self.add(Step::Section, list);
-        if let Some(task) = play.gathering.task.as_deref().filter(|_| list == 0) {
+        for task in play.gathering.task.iter().chain(&play.gathering.validation).filter(|_| list == 0) {
             self.add(Step::Task { task, chain: vec![&play.directives, &task.directives] }, list);
         }
         self.add_items(items, &[&play.directives], list);
@@ -135,7 +135,8 @@ impl<'p> Steps<'p> {
         let number = self.blocks.len();
         // The blocks inside it get later numbers.
         self.blocks.push(Parts::default());
-        let mut parts = Parts { list, is_role: block.directives.role.is_some(), ..Parts::default() };
+        self.roles.extend(block.directives.role.as_deref().map(|role| (number, role)));
+        let mut parts = Parts { list, ..Parts::default() };
         let first = self.add_list(Part::Block(number));
         self.add_items(&block.block, &chain, first);
         self.add(Step::BlockEnds(number), first);
@@ -217,7 +218,12 @@ impl<'p> Steps<'p> {
     /// Returns the step at which the role around a step ends.
     pub(super) fn end_of_role(&self, at: StepId) -> Option<StepId> {
         let mut blocks = self.outwards(self.list_at(at)).filter_map(|list| self.block_of(list));
-        blocks.find(|parts| parts.is_role).map(|parts| parts.over)
+        blocks.find(|block| self.roles.contains_key(block)).map(|block| self.parts(block).over)
+    }
+
+    /// Returns the role that a block is.
+    pub(super) fn role(&self, block: usize) -> Option<&'p Role> {
+        self.roles.get(&block).copied()
     }
 
     /// Returns the step at which the next section starts, or the play ends.
@@ -258,13 +264,13 @@ impl<'p> Steps<'p> {
 
     /// Returns a list and the lists around it, the innermost first.
     fn outwards(&self, list: usize) -> impl Iterator<Item = usize> {
-        std::iter::successors(Some(list), |list| Some(self.block_of(*list)?.list))
+        std::iter::successors(Some(list), |list| Some(self.parts(self.block_of(*list)?).list))
     }
 
-    fn block_of(&self, list: usize) -> Option<Parts> {
+    fn block_of(&self, list: usize) -> Option<usize> {
         match *self.lists.get(list)? {
             Part::Section { .. } => None,
-            Part::Block(block) | Part::Rescue(block) | Part::Always(block) => Some(self.parts(block)),
+            Part::Block(block) | Part::Rescue(block) | Part::Always(block) => Some(block),
         }
     }
 

@@ -3,7 +3,8 @@
 use serde_json::{Map, Value};
 
 use crate::engine::check::guards::guards_of;
-use crate::engine::check::plays::planned_again;
+use crate::engine::check::plays::{has_late_hosts, hosts_again, is_first};
+use crate::engine::check::variable_files::with_files;
 use crate::engine::live::context::Engine;
 use crate::engine::run::halt::{Halt, input};
 use crate::engine::run::nodes;
@@ -13,18 +14,28 @@ use crate::playbook::Play;
 
 use super::outcome::TaskResult;
 
-/// Returns the play's hosts, which earlier tasks may have added.
+/// Returns the play's hosts and files of variables, which the tasks of earlier plays may have changed.
 pub(crate) fn planned<'r>(engine: &'r Engine<'_>, play: &Play, before: &'r Planned) -> Result<&'r Planned, Halt> {
-    if engine.run.worlds.last().is_none() {
+    let run = engine.run;
+    let has_other_hosts = run.worlds.last().is_some() || has_late_hosts(run, play);
+    if !has_other_hosts && (play.vars_files.is_empty() || is_first(run, play)) {
         return Ok(before);
     }
-    let planned = planned_again(engine.run, play).map_err(|problem| input(problem.to_string()))?;
-    Ok(engine.run.worlds.plays.push_get(Box::new(planned)))
+    let planned = if has_other_hosts { hosts_again(run, play, &engine.store) } else { Ok(without_files(before)) };
+    let planned = planned.and_then(|planned| with_files(run, play, planned, &engine.store));
+    Ok(run.worlds.plays.push_get(Box::new(planned.map_err(|problem| input(problem.to_string()))?)))
+}
+
+fn without_files(planned: &Planned) -> Planned {
+    let Planned { name, hosts, skipped, folder, .. } = planned;
+    let (name, hosts, skipped, folder) = (name.clone(), hosts.clone(), skipped.clone(), folder.clone());
+    Planned { name, hosts, skipped, folder, ..Planned::default() }
 }
 
 /// Adds the hosts and groups that a task asked for, on each of these hosts.
 pub(super) fn grow(engine: &Engine<'_>, results: &[(String, TaskResult)], place: &Place) -> Result<(), Halt> {
     let more: Vec<Growth> = results.iter().flat_map(|(host, end)| growths(host, &end.result, place)).collect();
+    engine.library.added.lock().clear();
     if more.is_empty() {
         return Ok(());
     }

@@ -65,3 +65,18 @@ pub(crate) fn placed(place: &Place, value: Value) -> Node {
     };
     Node::new(place, value)
 }
+
+/// Merges a mapping into an earlier one, at all levels. Any other value replaces the earlier one.
+pub(crate) fn merge(earlier: &mut Node, later: Node) {
+    match (&mut earlier.value, later.value) {
+        (NodeValue::Mapping(known), NodeValue::Mapping(entries)) => {
+            for entry in entries {
+                match known.iter_mut().find(|known| known.key == entry.key) {
+                    Some(known) => merge(&mut known.value, entry.value),
+                    None => known.push(entry),
+                }
+            }
+        }
+        (_, value) => *earlier = Node { value, ..later },
+    }
+}

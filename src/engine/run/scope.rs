@@ -7,7 +7,7 @@ use std::sync::{Arc, LazyLock};
 use serde_json::{Map, Value};
 
 use crate::ansible::{Ansible, Variables};
-use crate::events::Fault;
+use crate::events::{Fault, fingerprint};
 use crate::inventory::{Entry, Node, NodeValue, UnknownNames, Vars, looks};
 use crate::modules::Failure;
 use crate::playbook::{Directives, EngineValue, Play, Role, Scope, Variable, unrendered};
@@ -105,6 +105,7 @@ const MAGIC: &[&str] = &[
     "ansible_dependent_role_names",
     "ansible_play_role_names",
     "ansible_role_names",
+    "role_names",
     "ansible_version",
     "play_hosts",
     "quorate_run",
@@ -136,6 +137,8 @@ pub(crate) static BUILT_IN: LazyLock<HashSet<&str>> = LazyLock::new(|| {
         "_task",
         "role_name",
         "role_path",
+        "role_uuid",
+        "ansible_collection_name",
         "ansible_role_name",
         "ansible_parent_role_names",
         "ansible_parent_role_paths",
@@ -184,11 +187,14 @@ impl<'a> HostScope<'a> {
             "role_name" => Value::from(self.role()?.short_name()),
             "ansible_role_name" => Value::from(self.role()?.name.as_str()),
             "role_path" => path_value(&self.role()?.path),
-            "ansible_parent_role_names" => {
-                self.role()?.parents.iter().map(|role| Value::from(role.name.as_str())).collect()
+            "ansible_collection_name" => Value::from(self.role()?.collection()),
+            "role_uuid" => Value::from(fingerprint(&self.role()?.identity)),
+            "ansible_parent_role_names" => self.includers(|role| Value::from(role.name.as_str()))?,
+            "ansible_parent_role_paths" => self.includers(|role| path_value(&role.path))?,
+            "ansible_play_role_names" | "role_names" => {
+                let direct = self.play?.lists.roles.iter().filter(|role| !role.is_dependency);
+                direct.map(|role| role.name.as_str()).collect()
             }
-            "ansible_parent_role_paths" => self.role()?.parents.iter().map(|role| path_value(&role.path)).collect(),
-            "ansible_play_role_names" => self.role_names(|role| !role.is_dependency)?,
             "ansible_dependent_role_names" => self.role_names(|role| role.is_dependency)?,
             "ansible_role_names" => self.role_names(|_| true)?,
             "ansible_version" => ansible_version(),
@@ -293,6 +299,12 @@ impl<'a> HostScope<'a> {
     /// Returns a variable as the operator wrote it, decrypted.
     fn written(&self, node: &Node) -> Variable {
         Variable::Source(self.run.templates.vault().opened(node).into_owned())
+    }
+
+    /// Returns a list about the roles that have imported or included the task's role; `None` if there are none.
+    fn includers(&self, about: fn(&Role) -> Value) -> Option<Value> {
+        let all: Vec<Value> = self.role()?.includers().map(about).collect();
+        (!all.is_empty()).then(|| Value::from(all))
     }
 
     /// Returns the names of some roles of the play, each once.

@@ -1,25 +1,50 @@
 //! The variables from `vars_files:` of a play. A name of a file may depend on facts, as in `vars/{{ ansible_os_family }}.yml`: then all files that it can
 //! mean are read before the run, and each host gets the variables of its own one.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::{Component, Path, PathBuf};
+use std::sync::OnceLock;
 
 use serde_json::Value;
 
-use crate::inventory::{Node, Problem, Vars};
-use crate::playbook::Templates;
+use crate::inventory::{Node, NodeValue, Problem, Source, Vars, Vault, from_yaml, read_text};
+use crate::playbook::{Templates, paths_of_vars_file};
 
 use super::nodes::texts_of;
 
 /// The variables from files, as the hosts of a play see them.
 #[derive(Debug, Default)]
 pub(crate) struct VarsFiles {
-    /// The variables from the files that are known before the run, by host.
+    /// The variables from the files that are known before the run, by host. Those without a host are for the play's own keywords.
     pub(crate) known: HashMap<String, Vars>,
+    /// Whether a file was skipped that the run may still find.
+    pub(crate) is_open: bool,
+    /// The files that do not exist, and that a task may make.
+    awaited: Vec<Awaited>,
     /// The other items of `vars_files:`, in order.
     items: Vec<Node>,
-    /// The variables of every file that one of these items can mean.
-    candidates: HashMap<PathBuf, Vars>,
+    /// The variables of every file that one of these items can mean, or why it cannot be read.
+    candidates: HashMap<PathBuf, Result<Vars, Problem>>,
+}
+
+/// A file that did not exist when its play started.
+#[derive(Debug)]
+pub(crate) struct Awaited {
+    /// Its name as written.
+    named: Node,
+    /// What the name gives for the hosts that want the file.
+    rendered: Value,
+    /// Where it is looked for.
+    pub(crate) paths: Vec<PathBuf>,
+    /// The variables that later files set.
+    pub(crate) shadowed: HashSet<String>,
+    vars: OnceLock<Vars>,
+}
+
+impl Awaited {
+    pub(crate) fn new(named: &Node, rendered: Value, paths: Vec<PathBuf>) -> Self {
+        Self { named: named.clone(), rendered, paths, shadowed: HashSet::new(), vars: OnceLock::new() }
+    }
 }
 
 /// Splits the items of `vars_files:` at the first one that depends on a fact. Those behind it are left for the run as well, since later files win.
@@ -34,59 +59,113 @@ fn depends_on_facts(node: &Node) -> bool {
 }
 
 impl VarsFiles {
-    /// Adds items that depend on facts, and reads all files that they can mean.
-    pub(crate) fn add_late(
-        &mut self,
-        items: &[Node],
-        mut read: impl FnMut(&Path, &Node) -> Result<Vars, Problem>,
-    ) -> Result<(), Problem> {
+    /// Adds items that depend on facts, and reads all files that they can mean. Returns a warning for each item that can mean none.
+    pub(crate) fn add_late(&mut self, items: &[Node], vault: &Vault) -> Vec<Problem> {
+        let mut warnings = Vec::new();
         for item in items {
             let mut found = false;
-            for choice in item.as_sequence().unwrap_or(std::slice::from_ref(item)) {
-                let pattern = folder(choice).join(with_wildcards(choice.as_str().unwrap_or_default()));
-                let paths = glob::glob(&pattern.to_string_lossy()).into_iter().flatten().flatten();
-                for path in paths.filter(|path| path.is_file()) {
-                    self.candidates.insert(plain(&path), read(&path, choice)?);
+            for choice in choices(item) {
+                let patterns = paths_of_vars_file(&with_wildcards(choice.as_str().unwrap_or_default()), choice);
+                let paths = patterns.iter().filter_map(|pattern| glob::glob(&pattern.to_string_lossy()).ok());
+                for path in paths.flatten().flatten().filter(|path| path.is_file()) {
+                    self.candidates.entry(plain(&path)).or_insert_with(|| read_vars(&path, choice, vault));
                     found = true;
                 }
             }
             if !found {
                 let shown = item.as_str().map_or_else(|| item.to_json().to_string(), ToOwned::to_owned);
-                return Err(Problem::new(&item.place, format!("{shown} is not the name of a file")));
+                warnings.push(
+                    Problem::new(&item.place, format!("{shown} is not the name of a file")).help("it is skipped"),
+                );
+                self.is_open = true;
             }
         }
         self.items.extend_from_slice(items);
+        warnings
+    }
+
+    /// Notes files that a host lacks.
+    pub(crate) fn await_all(&mut self, files: Vec<Awaited>) {
+        for file in files {
+            self.is_open = true;
+            if self.awaited.iter().all(|known| known.paths != file.paths) {
+                self.awaited.push(file);
+            }
+        }
+    }
+
+    /// Reads the missing files that exist by now.
+    pub(crate) fn read_awaited(&self, vault: &Vault) -> Result<(), Problem> {
+        for file in self.awaited.iter().filter(|file| file.vars.get().is_none()) {
+            if let Some(path) = file.paths.iter().find(|path| path.is_file()) {
+                let mut vars = read_vars(path, &file.named, vault)?;
+                vars.retain(|name, _| !file.shadowed.contains(name));
+                file.vars.get_or_init(|| vars);
+            }
+        }
         Ok(())
     }
 
     /// Returns the names of all variables that any host may have.
     pub(crate) fn all_names(&self) -> impl Iterator<Item = String> + '_ {
-        self.known.values().chain(self.candidates.values()).flat_map(|vars| vars.keys().cloned())
+        self.known.values().chain(self.candidates.values().flatten()).flat_map(|vars| vars.keys().cloned())
     }
 
-    /// Whether a file that depends on facts may define this variable.
+    /// Whether a file that depends on facts, or that a task may make, may define this variable.
     pub(crate) fn may_give(&self, name: &str) -> bool {
-        self.candidates.values().any(|vars| vars.contains_key(name))
+        !self.awaited.is_empty() || self.candidates.values().flatten().any(|vars| vars.contains_key(name))
     }
 
-    /// Returns the variables of the files that depend on facts, as far as `render` can give their names by now.
+    /// Returns the variables of the files that tasks have made or that depend on facts, as far as `render` can give their names by now.
     pub(crate) fn late(&self, render: impl Fn(&Node) -> Option<Value>) -> Vec<&Vars> {
-        let mut files = Vec::new();
-        for item in &self.items {
-            let choices = item.as_sequence().unwrap_or(std::slice::from_ref(item));
-            files.extend(choices.iter().find_map(|choice| self.candidate(choice, render(choice)?.as_str()?)));
-        }
-        files
+        let made = self.awaited.iter().filter_map(|file| {
+            file.vars.get().filter(|_| render(&file.named).is_some_and(|name| name == file.rendered))
+        });
+        made.chain(self.items.iter().filter_map(|item| self.chosen(item, &render)?.as_ref().ok())).collect()
     }
 
-    fn candidate(&self, choice: &Node, name: &str) -> Option<&Vars> {
-        self.candidates.get(&plain(&folder(choice).join(name)))
+    /// Whether a file that facts may choose cannot be read.
+    pub(crate) fn has_unreadable(&self) -> bool {
+        self.candidates.values().any(Result::is_err)
+    }
+
+    /// Returns why a file cannot be read that a host's facts have chosen.
+    pub(crate) fn unreadable(&self, render: impl Fn(&Node) -> Option<Value>) -> Option<&Problem> {
+        self.items.iter().find_map(|item| self.chosen(item, &render)?.as_ref().err())
+    }
+
+    /// Returns the first file of an item that exists.
+    fn chosen(&self, item: &Node, render: impl Fn(&Node) -> Option<Value>) -> Option<&Result<Vars, Problem>> {
+        let paths =
+            choices(item).iter().filter_map(|choice| Some(paths_of_vars_file(render(choice)?.as_str()?, choice)));
+        paths.flatten().find_map(|path| self.candidates.get(&plain(&path)))
     }
 }
 
-/// Returns the folder that relative paths in a playbook's file start from.
-fn folder(node: &Node) -> &Path {
-    node.place.source.name.parent().unwrap_or(Path::new(""))
+fn choices(item: &Node) -> &[Node] {
+    item.as_sequence().unwrap_or(std::slice::from_ref(item))
+}
+
+/// Reads a file of variables: a mapping, or a list of mappings.
+pub(crate) fn read_vars(path: &Path, named: &Node, vault: &Vault) -> Result<Vars, Problem> {
+    let text = read_text(path)
+        .map_err(|error| Problem::new(&named.place, format!("can't read {}: {error}", path.display())))?;
+    let root = from_yaml(&vault.source(Source::new(path, text))?)?;
+    vault.hide(&root);
+    let parts = match root.value {
+        NodeValue::Null => Vec::new(),
+        NodeValue::Sequence(parts) => parts,
+        _ => vec![root],
+    };
+    let mut vars = Vars::new();
+    for part in parts {
+        let NodeValue::Mapping(entries) = part.value else {
+            let problem = Problem::new(&part.place, "a variables file must be a mapping");
+            return Err(problem.related(&named.place, "read here"));
+        };
+        vars.extend(entries.into_iter().map(|entry| (entry.key, entry.value)));
+    }
+    Ok(vars)
 }
 
 /// Returns the path without `.` in it, so that equal paths compare as equal.

@@ -21,31 +21,38 @@ impl Gathering {
     /// Creates the task of a play that begins at `place`. It runs whatever tags are chosen, unless the play has tags of its own.
     #[doc(hidden)]
     pub fn begin(&mut self, place: &Place, has_tags: bool) {
-        let name = NodeValue::String("Gathering Facts".to_owned(), ScalarStyle::Quoted);
-        let tags = if has_tags { Vec::new() } else { vec!["always".to_owned()] };
-        self.task = Some(Box::new(Task {
-            place: place.clone(),
-            name: Some(Node::new(place, name)),
-            module: "gather_facts".to_owned(),
-            module_place: place.clone(),
-            missing: None,
-            args: Node::new(place, NodeValue::Mapping(self.arguments.clone())),
-            directives: Directives { tags, ..Directives::default() },
-            computed: Computed::default(),
-            register: None,
-            projections: Vec::new(),
-            r#loop: None,
-            with_items: false,
-            loop_control: LoopControl::default(),
-            until: Vec::new(),
-            retries: None,
-            delay: None,
-            changed_when: None,
-            failed_when: None,
-            include: None,
-            lookup: None,
-            r#async: None,
-            poll: None,
-        }));
+        let mut task = implied_task(place, "Gathering Facts", "gather_facts", self.arguments.clone());
+        task.directives.tags.extend((!has_tags).then(|| "always".to_owned()));
+        // Otherwise a play with `run_once` would give all hosts the facts of the first.
+        task.directives.run_once = Some(Node::new(place, NodeValue::Bool(false)));
+        self.task = Some(task);
     }
+}
+
+/// Creates a task that the playbook does not contain, but implies at `place`.
+pub(super) fn implied_task(place: &Place, name: &str, module: &str, arguments: Vec<Entry>) -> Box<Task> {
+    Box::new(Task {
+        place: place.clone(),
+        name: Some(Node::new(place, NodeValue::String(name.to_owned(), ScalarStyle::Quoted))),
+        module: module.to_owned(),
+        module_place: place.clone(),
+        missing: None,
+        args: Node::new(place, NodeValue::Mapping(arguments)),
+        directives: Directives::default(),
+        computed: Computed::default(),
+        register: None,
+        projections: Vec::new(),
+        r#loop: None,
+        with_items: false,
+        loop_control: LoopControl::default(),
+        until: Vec::new(),
+        retries: None,
+        delay: None,
+        changed_when: None,
+        failed_when: None,
+        include: None,
+        lookup: None,
+        r#async: None,
+        poll: None,
+    })
 }

@@ -83,6 +83,17 @@ pub enum HostOrder {
     Shuffle,
 }
 
+impl HostOrder {
+    /// Each order with its name in playbooks.
+    pub const NAMES: [(&'static str, Self); 5] = [
+        ("inventory", Self::Inventory),
+        ("reverse_inventory", Self::ReverseInventory),
+        ("sorted", Self::Sorted),
+        ("reverse_sorted", Self::ReverseSorted),
+        ("shuffle", Self::Shuffle),
+    ];
+}
+
 /// `rolling.order:`: which host is next, decided again before each host.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum TaskOrder {
@@ -121,6 +132,8 @@ pub struct Play {
     pub serial: Option<Node>,
     /// `order:`.
     pub order: HostOrder,
+    /// `order:`, if it is a template.
+    pub order_template: Option<Node>,
     /// `strategy:`; `None` means `linear`.
     pub strategy: Option<Node>,
     /// `rolling:`, a keyword of quorate's own.
@@ -145,9 +158,9 @@ pub struct Play {
     pub tasks: Vec<Item>,
     /// `post_tasks:`.
     pub post_tasks: Vec<Item>,
-    /// The handlers of its roles, then those in `handlers:`.
+    /// The handlers of `roles:`, those in `handlers:`, and those of imported roles.
     pub handlers: Vec<Handler>,
-    /// The roles whose variables all of its tasks see, in order.
+    /// Its roles in order, each with the variables that all of its tasks see. Dependencies and private roles have none here.
     pub roles: Vec<Arc<Role>>,
     /// `vars_prompt:`.
     pub prompts: Vec<Prompt>,
@@ -273,9 +286,48 @@ pub struct Role {
     pub identity: String,
     /// Whether it runs as often as it is asked for, and not only once.
     pub repeats: bool,
+    /// Its variables, without those of other roles.
+    pub own: Arc<RoleVariables>,
+    /// The roles that it depends on directly.
+    pub dependencies: Vec<Arc<Role>>,
+    /// The collections in which its modules and roles are looked for first: its own, and those that its metadata name.
+    pub collections: Vec<String>,
+}
+
+/// The variables of one role.
+#[derive(Debug, Default)]
+pub struct RoleVariables {
+    /// Those in `defaults/`.
+    pub defaults: Vec<Entry>,
+    /// Those in `vars/`.
+    pub vars: Vec<Entry>,
+    /// `vars:` beside its name in `roles:` or `dependencies:`.
+    pub given: Vec<Entry>,
 }
 
 impl Role {
+    /// Returns the names by which one of its handlers or topics can be notified: alone, and after each name of the role.
+    #[must_use]
+    pub fn names_of(&self, handler: &str) -> Vec<String> {
+        let mut names = vec![handler.to_owned()];
+        names.extend([self.short_name(), &self.name].map(|role| format!("{role} : {handler}")));
+        names.dedup();
+        names
+    }
+
+    /// Returns those of its parents whose tasks import or include a role, nearest first. The others only depend on one.
+    pub fn includers(&self) -> impl Iterator<Item = &Self> {
+        let parents = self.parents.iter().map(AsRef::as_ref);
+        let children = std::iter::once(self).chain(parents.clone());
+        children.zip(parents).filter(|(child, _)| !child.is_dependency).map(|(_, parent)| parent)
+    }
+
+    /// Returns the collection that it belongs to.
+    #[must_use]
+    pub fn collection(&self) -> Option<&str> {
+        self.name.strip_suffix(self.short_name())?.strip_suffix('.')
+    }
+
     /// Returns its name without that of its collection.
     #[must_use]
     pub fn short_name(&self) -> &str {

@@ -33,6 +33,8 @@ pub const ROLE: Row = Row {
         Argument::new("allow_duplicates", Shape::Bool, "run the role even if it has run before").default("yes"),
         Argument::new("public", Shape::Bool, "whether later tasks of the play see its variables").default("no"),
         Argument::new("rolespec_validate", Shape::Bool, "check the role's arguments").default("yes"),
+        Argument::new("rescuable", Shape::Bool, "whether `rescue` handles a missing role; otherwise the run stops")
+            .default("yes"),
         APPLY,
     ],
     returns: &[("include", "the role")],
@@ -50,7 +52,11 @@ pub const VARS: Row = Row {
         Argument::new("name", Shape::Text, "put all variables into one mapping with this name"),
         Argument::new("depth", Shape::Int, "how many levels of folders are read; 0 means all").default("0"),
         Argument::new("files_matching", Shape::Text, "a regular expression for the names of files in `dir`"),
-        Argument::new("ignore_files", Shape::List, "names of files in `dir` that are left out"),
+        Argument::new(
+            "ignore_files",
+            Shape::List,
+            "regular expressions for the ends of names in `dir` that are left out",
+        ),
         Argument::new("extensions", Shape::List, "the extensions of files in `dir`"),
         Argument::new("ignore_unknown_extensions", Shape::Bool, "leave out other files in `dir`").default("no"),
         Argument::new("hash_behaviour", Shape::Text, "`merge` merges a mapping with an existing one of the same name")

@@ -1,8 +1,4 @@
 note: "`ignore_errors` on an include does not ignore a missing file."
-runs:
-- args: []
-  differs: "a file that cannot be read fails the task that includes it, which can be rescued or ignored"
-  code: 0
 files:
   pb.yml: |
     - hosts: h1

@@ -18,17 +18,18 @@ use crate::engine::cluster::asker::Asker;
 use crate::engine::cluster::fleet::PlayHosts;
 use crate::engine::live::context::Engine;
 use crate::engine::live::hosts::{Blame, HostState};
-use crate::engine::run::halt::{Break, Halt};
+use crate::engine::run::halt::{Break, Halt, input};
 use crate::engine::run::prepared::Planned;
 use crate::engine::run::round::Turn;
-use crate::events::{Fault, Kind};
-use crate::playbook::{Handler, Play, Role};
+use crate::events::{DueHandler, Fault, Kind};
+use crate::playbook::{Directives, Handler, Play, Role, Strategy};
 
 use super::at_work::{Started, Work};
 use super::course::{Course, Group};
-use super::debt::Debt;
+use super::debt::{Debt, Origin};
 use super::ends::Ends;
 use super::naming::play_key;
+use super::role_runs::RoleRuns;
 use super::steps::Steps;
 
 /// One batch of hosts on its way through a play.
@@ -52,14 +53,29 @@ pub(crate) struct Batch<'b> {
     pub(crate) handler_names: Vec<String>,
     /// The names by which another run finds the handlers.
     pub(crate) handler_keys: Vec<String>,
-    /// Whether each host goes through the play at its own pace.
-    pub(crate) is_free: bool,
+    /// The order in which the handlers run: each has its own position, after those of the handlers that have included it.
+    handler_order: Vec<Vec<usize>>,
+    /// What the tasks of each host have notified since its handlers last ran. A role that is included meanwhile may bring other handlers for it.
+    notices: BTreeMap<String, Vec<Notice>>,
+    /// The play's directives as its own handlers inherit them: without the conditions of `import_playbook`.
+    of_handlers: &'b Directives,
+    strategy: Strategy,
+    /// The hosts that wait because `throttle` allows no more hosts at their task.
+    throttled: BTreeSet<String>,
+    /// Whether a host has ended the play while others were still running tasks.
+    has_ended_play: bool,
     /// Included roles whose variables all tasks see.
     pub(crate) roles: Vec<Arc<Role>>,
-    /// The roles that each host has run because another role depends on them, by host and identity.
-    pub(crate) needed: HashMap<(String, String), Arc<Role>>,
+    role_runs: RoleRuns<'b>,
     /// The last failed task of each host and its result, for `rescue`.
     pub(crate) failures: HashMap<String, LastFailure>,
+}
+
+/// A name or topic that a task has notified.
+struct Notice {
+    name: String,
+    due: DueHandler,
+    origin: Origin,
 }
 
 /// The last task that failed on a host.
@@ -103,22 +119,48 @@ impl<'b> Batch<'b> {
             handler_keys: Vec::new(),
             handlers: play.handlers.iter().collect(),
             handler_names: Vec::new(),
-            is_free: false,
+            handler_order: (0..play.handlers.len()).map(|handler| vec![handler]).collect(),
+            notices: BTreeMap::new(),
+            of_handlers: &play.directives,
+            strategy: Strategy::Linear,
+            throttled: BTreeSet::new(),
+            has_ended_play: false,
             roles: play.roles.clone(),
-            needed: HashMap::new(),
+            role_runs: RoleRuns::default(),
             failures: HashMap::new(),
         };
+        if !play.directives.when.is_empty() {
+            let unconditional = Directives { when: Vec::new(), ..play.directives.clone() };
+            batch.of_handlers = engine.library.around.push_get(Box::new(unconditional));
+        }
         batch.name_handlers(0);
         batch.key_handlers();
-        batch.is_free = batch.strategy().is_some_and(|strategy| strategy != "linear");
         batch
     }
 
     /// Returns the play's `strategy:`. In a rolling play, it changes nothing.
-    fn strategy(&self) -> Option<String> {
-        let node = self.play.strategy.as_ref().filter(|_| self.turn.is_none())?;
-        let value = self.hosts().keyword(node).ok()?;
-        value.as_str().map(|name| name.rsplit('.').next().unwrap_or(name).to_owned())
+    fn chosen_strategy(&self) -> Result<Strategy, Halt> {
+        let Some(node) = self.play.strategy.as_ref().filter(|_| self.turn.is_none()) else {
+            return Ok(Strategy::Linear);
+        };
+        let value = self.hosts().keyword(node).map_err(|problem| input(problem.to_string()))?;
+        let (strategy, warning) = Strategy::called(value.as_str().unwrap_or("linear"));
+        warning.into_iter().for_each(|text| self.engine.warn_once(text));
+        Ok(strategy)
+    }
+
+    /// Whether each host goes through the play at its own pace.
+    fn is_free(&self) -> bool {
+        self.strategy != Strategy::Linear
+    }
+
+    /// Returns whether a keyword that concerns all hosts at once has its effect, and warns if it is set and does not.
+    fn needs_lockstep(&self, keyword: &str, is_set: bool) -> bool {
+        if is_set && self.is_free() {
+            let strategy = self.strategy.name();
+            self.engine.warn_once(format!("`{keyword}` has no effect with the strategy `{strategy}`"));
+        }
+        is_set && !self.is_free()
     }
 
     /// Returns the hosts of the play, as tasks see them at this point.
@@ -141,12 +183,14 @@ impl<'b> Batch<'b> {
             Err(Break::Run(halt)) => Err(halt),
             _ if are_all_lost => Ok(BatchEnd::AllLost),
             Err(Break::Play) => Ok(BatchEnd::PlayEnded),
+            _ if self.has_ended_play => Ok(BatchEnd::PlayEnded),
             Ok(()) | Err(Break::Batch) => Ok(BatchEnd::Done),
         }
     }
 
     /// Runs the whole play: each section, then its handlers.
     pub(super) async fn perform(&mut self) -> Result<(), Break> {
+        self.strategy = self.chosen_strategy()?;
         let mut course = Course::new(Steps::of(self.play), &self.slots, self.forces_handlers());
         let mut work = Work::default();
         let end = self.go_on(&mut course, &mut work).await;
@@ -173,12 +217,20 @@ impl<'b> Batch<'b> {
                 }
             }
             if let Some(group) = self.next(course, &work.busy(), &alone)? {
+                if self.is_free() && alone.is_empty() && work.is_full(group.task) {
+                    self.hold_back(group);
+                    continue;
+                }
                 let section = course.steps.section_of(group.at);
                 match self.begin(group, section, work).await? {
                     Started::AtWork => {}
                     Started::Passed(group) => self.pass(course, &group)?,
                     Started::FlushFirst(hosts) => course.flush_and_stay(&hosts),
-                    Started::Flush(group) => course.flush(&group.hosts),
+                    Started::Flush(mut group, hosts) => {
+                        course.flush(&hosts);
+                        group.hosts.retain(|host| !hosts.contains(host));
+                        self.pass(course, &group)?;
+                    }
                     Started::EndRole(group, hosts) => course.end_role(&group, &hosts),
                 }
                 continue;
@@ -193,6 +245,7 @@ impl<'b> Batch<'b> {
                 return Ok(());
             }
             let ended = work.next(&self.engine.members).await;
+            self.throttled.clear();
             let (group, about, ends) = self.take_in(ended)?;
             if about.once && !alone.is_empty() {
                 course.mark_run_for_all(&group);
@@ -201,6 +254,14 @@ impl<'b> Batch<'b> {
             self.record_after(&group.hosts)?;
             self.move_on(course, &group, &ends);
             self.engine.members.goes_on()?;
+        }
+    }
+
+    /// Lets hosts wait at their task until another task has ended.
+    fn hold_back(&mut self, group: Group<'b>) {
+        for host in group.hosts {
+            self.notified.entry(host.clone()).or_default().extend(group.handler);
+            self.throttled.insert(host);
         }
     }
 

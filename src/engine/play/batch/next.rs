@@ -9,6 +9,7 @@ use crate::engine::play::ends::Ends;
 use crate::engine::play::steps::{Step, StepId};
 use crate::engine::run::halt::Break;
 use crate::events::{Fault, Kind};
+use crate::playbook::Strategy;
 
 use super::Batch;
 
@@ -26,7 +27,7 @@ impl<'b> Batch<'b> {
             if here.iter().any(|host| course.place(host).stays) {
                 here.retain(|host| course.place(host).stays);
             }
-            let group = if here.iter().any(|host| course.place(host).handlers.is_some()) {
+            let group = if here.iter().any(|host| course.place(host).is_flushing) {
                 self.next_handler(course, at, &here)
             } else {
                 self.take_step(course, at, here)?
@@ -46,8 +47,9 @@ impl<'b> Batch<'b> {
         alone: &BTreeSet<String>,
     ) -> Option<(StepId, Vec<String>)> {
         // A host that has stopped a member goes on alone, whatever the strategy.
-        let is_free = self.is_free && alone.is_empty();
-        if is_free && busy.len() >= self.engine.run.options.forks.max(1) {
+        let is_free = self.is_free() && alone.is_empty();
+        let forks = self.engine.run.options.forks.max(1);
+        if is_free && busy.len() >= forks {
             return None;
         }
         let places: Vec<(StepId, &String)> = self
@@ -55,8 +57,9 @@ impl<'b> Batch<'b> {
             .iter()
             .filter(|host| !self.engine.hosts.of(host).is_gone())
             .filter(|host| alone.is_empty() || alone.contains(*host))
-            .filter(|host| !(is_free && busy.contains(*host)))
             .filter_map(|host| Some((course.at(host)?, host)))
+            .take(if is_free && self.strategy == Strategy::HostPinned { forks } else { usize::MAX })
+            .filter(|(_, host)| !(is_free && (busy.contains(*host) || self.throttled.contains(*host))))
             .collect();
         let at = places.iter().map(|(at, _)| *at).min_by_key(|at| course.steps.rank(*at))?;
         let here = places.iter().filter(|(of, _)| *of == at).map(|(_, host)| (*host).clone());
@@ -79,7 +82,8 @@ impl<'b> Batch<'b> {
             }
             Step::Task { task, chain } => {
                 let rescuable = course.steps.may_be_rescued(course.steps.list_at(at));
-                return Ok(Some(Group { at, handler: None, task, chain: chain.clone(), hosts: here, rescuable }));
+                let group = Group { at, handler: None, task, chain: chain.clone(), hosts: here, rescuable };
+                return Ok(self.without_repeats(course, group));
             }
             Step::Handlers => {
                 self.notify_after_section(course.steps.section_of(at), &here);
@@ -109,6 +113,15 @@ impl<'b> Batch<'b> {
         Ok(None)
     }
 
+    /// Moves the hosts past a task whose role they have run already, and returns the task for the others.
+    fn without_repeats(&self, course: &mut Course<'b>, mut group: Group<'b>) -> Option<Group<'b>> {
+        if let Some(role) = group.role() {
+            let done = group.hosts.extract_if(.., |host| self.role_runs.skips(role, host));
+            done.for_each(|host| course.pass(&host, None));
+        }
+        Some(group).filter(|group| !group.hosts.is_empty())
+    }
+
     /// Starts a section. Hosts that failed in an earlier play or section take no part in it.
     fn begin_section(&self, course: &mut Course<'b>, at: StepId, here: &[String]) {
         let first = course.steps.after(at);
@@ -127,14 +140,17 @@ impl<'b> Batch<'b> {
     /// Returns the next handler that any of these hosts has notified. Hosts without one have finished their handlers.
     fn next_handler(&mut self, course: &mut Course<'b>, at: StepId, here: &[String]) -> Option<Group<'b>> {
         let mut due: BTreeMap<usize, Vec<String>> = BTreeMap::new();
+        let order = |handler: &usize| self.handler_order.get(*handler);
         for host in here {
-            let from = course.place(host).handlers.unwrap_or_default();
-            match self.notified.get(host).and_then(|wanted| wanted.range(from..).next().copied()) {
-                Some(handler) => due.entry(handler).or_default().push(host.clone()),
+            self.notices.remove(host);
+            let last = course.place(host).last_handler.as_ref().and_then(order);
+            let later = self.notified.get(host).into_iter().flatten().filter(|handler| order(handler) > last);
+            match later.min_by_key(|handler| order(handler)) {
+                Some(handler) => due.entry(*handler).or_default().push(host.clone()),
                 None => course.pass(host, None),
             }
         }
-        let (index, hosts) = due.pop_first()?;
+        let (index, hosts) = due.into_iter().min_by_key(|(handler, _)| order(handler))?;
         for host in &hosts {
             if let Some(wanted) = self.notified.get_mut(host) {
                 wanted.remove(&index);
@@ -149,7 +165,10 @@ impl<'b> Batch<'b> {
         let list = course.steps.list_at(at);
         let handler = self.handlers.get(index).copied()?;
         let task = &handler.task;
-        let chain = handler_chain(play, handler);
+        let mut chain = handler_chain(play, handler);
+        if let Some(first) = chain.first_mut().filter(|_| handler.around.iter().all(|around| around.role.is_none())) {
+            *first = self.of_handlers;
+        }
         // Handlers at the end of a section are in no block.
         let rescuable = course.steps.may_be_rescued(list);
 
@@ -162,7 +181,10 @@ impl<'b> Batch<'b> {
         let mut all = None;
         for host in here {
             match course.place(host).failing.remove(&block) {
-                None => course.pass(host, None),
+                None => {
+                    course.steps.role(block).into_iter().for_each(|role| self.role_runs.note_end(role, host));
+                    course.pass(host, None);
+                }
                 Some(fatal) => {
                     all = all.or(fatal);
                     course.leave(host, list, fatal);

@@ -73,10 +73,17 @@ impl<'b> Batch<'b> {
                 Status::Unreachable => lost = lost.and(self.take_lost_connection(host, end)),
                 Status::Skipped | Status::Ignored => {}
             }
+            if let Some(role) = group.role().filter(|_| has_run(end)) {
+                self.role_runs.note_task(role, host);
+            }
             self.end_notice(host, end);
             ends.add(host, end);
         }
         lost?;
+        // While a member is down, `rescue` and `always` must get the chance to start it.
+        if let Some(halt) = unreadable_include(group, results).filter(|_| self.engine.members.alone().is_empty()) {
+            return Err(halt.into());
+        }
         self.notify_after_task(group, results.iter().filter(|(_, end)| !end.is_left_to_do()).map(|(host, _)| host));
         if about.once && !ends.own.is_empty() {
             self.share_failure(group, &mut ends);
@@ -140,6 +147,9 @@ impl<'b> Batch<'b> {
     fn within_percentage(&self) -> Result<(), Break> {
         let Some(node) = &self.play.max_fail_percentage else { return Ok(()) };
         let value = self.hosts().keyword(node).map_err(|problem| input(problem.to_string()))?;
+        if !self.needs_lockstep("max_fail_percentage", !value.is_null()) {
+            return Ok(());
+        }
         let text = as_text(&value);
         let percentage: f64 = match text.trim().trim_end_matches('%').parse() {
             Ok(number) => number,
@@ -159,6 +169,18 @@ impl<'b> Batch<'b> {
         )
         .into())
     }
+}
+
+/// Whether a task has run on its host, successfully or not.
+fn has_run(end: &TaskResult) -> bool {
+    end.status != Status::Skipped && !end.result.contains_key("unreachable")
+}
+
+/// Returns the halt for an included file that is not a valid list of tasks. As in Ansible, nothing can rescue that.
+fn unreadable_include(group: &Group<'_>, results: &[(String, TaskResult)]) -> Option<Halt> {
+    group.task.include.as_ref()?;
+    let (host, end) = results.iter().find(|(_, end)| end.is_binding && end.fault == Some(Fault::Input))?;
+    Some(input(end.message().into_owned()).on(host))
 }
 
 fn joined(known: Option<Halt>, more: Halt) -> Halt {

@@ -14,7 +14,7 @@ use crate::engine::play::earlier::Inheritance;
 use crate::engine::play::naming::{own_name, task_name};
 use crate::engine::play::steps::Step;
 use crate::engine::play::task::PreparedTask;
-use crate::engine::run::halt::{Break, Halt};
+use crate::engine::run::halt::{Break, Halt, input};
 use crate::engine::run::interrupt::StopRequest;
 use crate::engine::run::options::Gathering;
 use crate::engine::run::scope::HostScope;
@@ -69,17 +69,15 @@ impl<'b> Batch<'b> {
         section: usize,
         work: &mut Work<'b>,
     ) -> Result<Started<'b>, Break> {
-        let mut targets = match group.handler {
-            Some(_) => group.hosts.clone(),
-            None => self.claim_dependencies(&group.chain, &group.hosts),
-        };
+        let mut targets = group.hosts.clone();
         let Some(first) = targets.first() else { return Ok(Started::Passed(group)) };
         // A lookup in a variable may read what the last task has written.
         self.engine.store.next_version();
+        self.read_new_files(&targets)?;
         let hosts = self.hosts();
         let mut prepared = PreparedTask::new(&hosts, &group.chain, group.task, row);
-        let about = self.about(&prepared, first, group.handler.is_some());
-        if !self.confirm_step(&about.name).await? {
+        let about = self.about(&prepared, first, group.handler.is_some())?;
+        if !self.confirm_step(&about.name, first).await? {
             return Ok(Started::Passed(group));
         }
         let mut sharers = None;
@@ -115,13 +113,26 @@ impl<'b> Batch<'b> {
         Ok(Started::AtWork)
     }
 
+    /// Reads the `vars_files` that a task has made since the play started, and stops if a host needs one that cannot be read.
+    fn read_new_files(&self, targets: &[String]) -> Result<(), Halt> {
+        let files = &self.planned.files;
+        let vault = &self.engine.run.options.vault;
+        files.read_awaited(vault).map_err(|problem| input(problem.to_string()))?;
+        if !files.has_unreadable() {
+            return Ok(());
+        }
+        let hosts = self.hosts();
+        let unreadable = targets.iter().find_map(|host| files.unreadable(|name| hosts.scope(host).render(name).ok()));
+        unreadable.map_or(Ok(()), |problem| Err(input(problem.to_string())))
+    }
+
     /// Returns the properties of a task, by its keywords as its first host sees them.
-    fn about(&self, prepared: &PreparedTask<'_>, first: &str, handler: bool) -> About {
+    fn about(&self, prepared: &PreparedTask<'_>, first: &str, handler: bool) -> Result<About, Halt> {
         let PreparedTask { task, row, .. } = prepared;
         let scope = prepared.scope(first, self.failure_vars(first));
         let once = row.once_per_batch || prepared.flag(&scope, "run_once", |d| d.run_once.as_ref()).unwrap_or(false);
         let name = task_name(task, &scope);
-        About {
+        Ok(About {
             started: Kind::TaskStarted {
                 name: name.clone(),
                 module: task.module.clone(),
@@ -131,33 +142,39 @@ impl<'b> Batch<'b> {
             },
             name,
             own: own_name(task, &scope),
-            once: once && !self.is_free,
-            fatal: self.is_fatal(prepared, &scope),
-            width: self.width(prepared, &scope),
-        }
+            once: self.needs_lockstep("run_once", once),
+            fatal: self.needs_lockstep("any_errors_fatal", self.is_fatal(prepared, &scope)),
+            width: self.width(prepared, &scope)?,
+        })
     }
 
     fn is_fatal(&self, prepared: &PreparedTask<'_>, scope: &HostScope<'_>) -> bool {
         let value = match prepared.keyword(scope, |d| d.any_errors_fatal.as_ref()) {
-            Ok(Some(value)) => Some(value),
+            Ok(Some(value)) if !value.is_null() => Some(value),
             _ => self.play.any_errors_fatal.as_ref().and_then(|node| scope.render(node).ok()),
         };
         value.as_ref().and_then(boolean).unwrap_or(false)
     }
 
-    fn width(&self, prepared: &PreparedTask<'_>, scope: &HostScope<'_>) -> usize {
-        let throttle = prepared.keyword(scope, |d| d.throttle.as_ref()).ok().flatten().as_ref().and_then(int);
-        let throttle = throttle.and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0).unwrap_or(usize::MAX);
-        self.engine.run.options.forks.min(throttle).max(1)
+    /// Returns on how many hosts a task may run at a time. A `throttle` that is not a number stops the run: it may protect something.
+    fn width(&self, prepared: &PreparedTask<'_>, scope: &HostScope<'_>) -> Result<usize, Halt> {
+        let value = prepared.keyword(scope, |d| d.throttle.as_ref()).map_err(|failure| input(failure.msg))?;
+        let throttle = value.filter(|value| !value.is_null()).map(|value| {
+            int(&value)
+                .ok_or_else(|| input(format!("{}: `throttle` must be a number, not {value}", prepared.task.place)))
+        });
+        let throttle = throttle.transpose()?.and_then(|n| usize::try_from(n).ok()).filter(|n| *n > 0);
+        Ok(self.engine.run.options.forks.min(throttle.unwrap_or(usize::MAX)).max(1))
     }
 
-    /// Returns whether the task is to run, after asking the operator if that is wanted. A free strategy asks nothing, as in Ansible.
-    async fn confirm_step(&self, name: &str) -> Result<bool, Halt> {
+    /// Returns whether the task is to run, after asking the operator if that is wanted. With a free strategy, the question is about one host.
+    async fn confirm_step(&self, name: &str, host: &str) -> Result<bool, Halt> {
         let engine = self.engine;
-        if !engine.run.options.step || self.is_free || engine.progress(|progress| progress.unasked) {
+        if !engine.run.options.step || engine.progress(|progress| progress.unasked) {
             return Ok(true);
         }
-        engine.emit(Kind::Warning { text: format!("Perform task: TASK: {name} (N)o/(y)es/(c)ontinue:") })?;
+        let on = if self.is_free() { format!(" on {host}") } else { String::new() };
+        engine.emit(Kind::Warning { text: format!("Perform task: TASK: {name}{on} (N)o/(y)es/(c)ontinue: ") })?;
         let answer = typed(&|| engine.interrupt.request() != StopRequest::None).await;
         engine.stop_if_asked()?;
         match answer.unwrap_or_default().trim().to_ascii_lowercase().as_str() {
@@ -180,9 +197,12 @@ impl<'b> Batch<'b> {
         gathers && self.engine.run.options.gathering == Gathering::Smart && self.engine.store.has_gathered(host)
     }
 
-    /// Whether a task gathers the facts for the play with the task that `--start-at-task` names. It runs before that task is reached.
+    /// Whether a task gathers the facts or checks the variables for the play with the task that `--start-at-task` names. It runs before that task is
+    /// reached.
     fn gathers_ahead(&self, task: &Task) -> bool {
-        let Some(name) = self.engine.run.options.start_at.as_deref().filter(|_| self.is_gathering(task)) else {
+        let validates = self.play.gathering.validation.as_deref().is_some_and(|own| std::ptr::eq(own, task));
+        let Some(name) = self.engine.run.options.start_at.as_deref().filter(|_| validates || self.is_gathering(task))
+        else {
             return false;
         };
         let mut is_here = false;

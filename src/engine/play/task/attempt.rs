@@ -219,8 +219,9 @@ impl PreparedTask<'_> {
 
     /// Stores the facts that a module found as facts of `host`.
     fn learn(&self, scope: &HostScope<'_>, host: &str, end: &TaskResult) {
-        // `debug` returns a variable under its name.
-        let facts = end.result.get("ansible_facts").filter(|_| self.row.name != modules::debug::ROW.name);
+        // `debug` returns a variable under its name, and the variables of `include_vars` are not facts.
+        let has_facts = self.row.name != modules::debug::ROW.name && self.task.include.is_none();
+        let facts = end.result.get("ansible_facts").filter(|_| has_facts);
         let Some(Value::Object(facts)) = facts else { return };
         let sets = self.row.name == modules::set_fact::ROW.name;
         let cacheable = self.written.get("cacheable").filter(|_| sets).and_then(|node| scope.render(node).ok());

@@ -3,7 +3,7 @@
 use crate::inventory::{Entry, Node, NodeValue, Place};
 
 use super::Reader;
-use super::shapes::{is_empty, is_template};
+use super::shapes::is_empty;
 use crate::playbook::{ActionGroup, Directives};
 
 impl Reader<'_> {
@@ -118,18 +118,6 @@ impl Reader<'_> {
         };
         let modules = members.into_iter().map(|member| self.as_in_tasks(member)).collect();
         Some(ActionGroup { key: format!("group/{name}"), modules })
-    }
-
-    /// Reads one of a few names, or a template.
-    pub(super) fn one_of(&mut self, entry: &Entry, known: &[&str]) -> Option<Node> {
-        let node = self.text(entry)?;
-        let name = node.as_str()?;
-        if is_template(name) || known.contains(&name) {
-            return Some(node);
-        }
-        let message = format!("`{}: {name}` is not supported by quorate yet", entry.key);
-        self.problem_with(&node.place, message, format!("supported: {}", super::listed(known)));
-        None
     }
 
     /// Reads a TCP port.

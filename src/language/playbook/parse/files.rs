@@ -8,12 +8,12 @@ use std::sync::{Arc, LazyLock};
 use quick_cache::Weighter;
 use quick_cache::sync::Cache;
 
-use crate::inventory::{Node, Problem, Source, Vault, from_yaml, looks, text_of};
+use crate::inventory::{Node, NodeValue, Problem, Source, Vault, from_yaml, looks, text_of};
 use crate::playbook::Shipped;
 
 /// The maximum size of a file in bytes: far larger than any playbook, but small enough that a wrong path can't fill the memory.
 const BYTES: u64 = 16 * 1024 * 1024;
-/// The extensions that an imported file may have, so that an error message never shows a line of another file (`/etc/shadow`).
+/// The usual extensions of imported files. Messages show no line of a file with another one, unless it is a list: it may be `/etc/shadow`.
 const EXTENSIONS: [&str; 3] = ["yml", "yaml", "json"];
 
 /// The maximum size of all texts that are kept in bytes, and roughly how much of it a file takes beside its text.
@@ -40,7 +40,7 @@ pub(super) enum Unread {
     Text(Problem),
 }
 
-/// Reads a file to import, and passes its text to `note`. Only a `part` of a role may have no extension.
+/// Reads a file to import, and passes its text to `note`. A `part` of a role is trusted whatever its extension.
 pub(super) fn read(
     path: &Path,
     part: bool,
@@ -50,9 +50,17 @@ pub(super) fn read(
     if let Some(shipped) = Shipped::of(path).filter(|shipped| shipped.path() == path) {
         return parsed(Source::new(path, shipped.text), vault, note);
     }
-    if path.extension().map_or(!part, |ext| !EXTENSIONS.iter().any(|known| ext.eq_ignore_ascii_case(known))) {
-        return Err(Unread::File("its name must end in .yml, .yaml or .json".to_owned()));
+    let is_usual =
+        part || path.extension().is_some_and(|own| EXTENSIONS.iter().any(|ext| own.eq_ignore_ascii_case(ext)));
+    match parse_once(path, vault, note) {
+        Ok(root) if is_usual || matches!(root.value, NodeValue::Sequence(_) | NodeValue::Null) => Ok(root),
+        Err(unread) if is_usual || matches!(unread, Unread::File(_)) => Err(unread),
+        _ => Err(Unread::File("it is not a list in YAML".to_owned())),
     }
+}
+
+/// Parses a file, unless its text is the same as when it was last parsed.
+fn parse_once(path: &Path, vault: &Vault, note: impl FnOnce(&Arc<Source>)) -> Result<Arc<Node>, Unread> {
     let size = |read: &Result<Arc<Source>, String>| read.as_ref().map_or(0, |source| source.text.len());
     let source = looks::weighed(path, source, size).map_err(Unread::File)?;
     let is_same = |known: &Arc<Source>| Arc::ptr_eq(known, &source) || known.text == source.text;

@@ -1,14 +1,16 @@
 //! Files that are imported while the playbook is read: `import_tasks` and `import_playbook`.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
-use crate::inventory::{Entry, Node, NodeValue, Place, Source, looks};
+use crate::ansible::Ansible;
+use crate::inventory::{Entry, Node, NodeValue, Place, Problem, ScalarStyle, Source, looks};
 
+use super::arguments::key_values;
 use super::files::{self, Unread};
-use super::keywords::{Home, IMPORT_PLAYBOOK, keyword};
-use super::search::{file_in, in_a_collection};
+use super::keywords::{Home, IMPORT_PLAYBOOK, Keyword, keyword};
+use super::search::{file_in, from_home, in_a_collection};
 use super::{Reader, keyword_name};
 use crate::playbook::{Block, Directives, Play, Shipped};
 
@@ -16,10 +18,12 @@ use crate::playbook::{Block, Directives, Play, Shipped};
 pub(super) const PLAYBOOK: &str = "import_playbook";
 
 /// The maximum depth of nested imports; real playbooks need three or four.
-const DEPTH: usize = 16;
+const DEPTH: usize = 48;
 /// The maximum number of files that one playbook imports. Large ones with their roles have some thousands; a file imported twice on each of 16 levels would
 /// make 65 536.
-const FILES: usize = 10_000;
+const FILES: usize = 50_000;
+/// The maximum number of files that are read for includes before the run. The run reads the rest.
+const AHEAD: usize = 10_000;
 
 /// Returns the real path of a file, or its name if there is none.
 pub(super) fn identity(name: &Path) -> PathBuf {
@@ -33,11 +37,11 @@ impl Reader<'_> {
         // The name of an import is never shown, like that of a block.
         block.name = entries.iter().find(|entry| entry.key == "name").and_then(|entry| self.text(entry));
         block.directives = self.import_directives(entries, "import_tasks")?;
-        let (path, place) = self.imported_tasks(import)?;
         self.around.push(block.directives.clone());
-        let items = self.with_path(path, &place, |reader, root| {
-            let what = format!("`{}`", root.place.source.name.display());
-            reader.item_list(root, &what)
+        let items = self.imported_tasks(entries, import).and_then(|(path, place)| {
+            self.with_path(path, &place, |reader, root| {
+                reader.item_list(root, &format!("`{}`", root.place.source.name.display()))
+            })
         });
         self.around.pop();
         block.block = items?;
@@ -50,9 +54,14 @@ impl Reader<'_> {
         for entry in entries {
             match keyword_name(&entry.key) {
                 key if key == import || matches!(key, "args" | "name") => {}
-                key if keyword(key).is_some_and(|row| row.belongs_to(Home::Task) && !row.belongs_to(Home::Block)) => {
+                key if key == "loop" || key.starts_with("with_") => {
                     let message = format!("`{key}` can't be used with `{import}`, which is not a task of the run");
-                    self.problem(&entry.key_place, message);
+                    let instead = import.replace("import", "include");
+                    self.problem_with(&entry.key_place, message, format!("write `{instead}`"));
+                }
+                key if keyword(key).is_some_and(|row| self.is_of_tasks_only(row)) => {
+                    let message = format!("`{key}` has no effect on `{import}`, which is not a task of the run");
+                    self.warn(&entry.key_place, message, "put it on the imported tasks");
                 }
                 _ => match self.keyword(entry, Home::Block) {
                     Some(true) => {
@@ -66,39 +75,76 @@ impl Reader<'_> {
         Some(directives)
     }
 
-    /// Returns the file that `import_tasks` names, and the place of its name.
-    pub(super) fn imported_tasks(&mut self, import: &Entry) -> Option<(PathBuf, Place)> {
-        let (name, place) = self.import_path(import, "file")?;
+    fn is_of_tasks_only(&self, row: &Keyword) -> bool {
+        let home = if self.in_handlers { Home::Handler } else { Home::Task };
+        row.belongs_to(home) && !row.belongs_to(Home::Block) && !row.name.starts_with("import_")
+    }
+
+    /// Returns the file that `import_tasks` names, and the place of its name. `entries` are the keys of its task.
+    pub(super) fn imported_tasks(&mut self, entries: &[Entry], import: &Entry) -> Option<(PathBuf, Place)> {
+        let (name, place) = self.import_path(&with_arguments(entries, import), "file")?;
         Some((self.path_of_tasks(&name, &place), place))
     }
 
     /// Returns where a file of tasks is: beside the file that imports it, or else in the folder of the role or the playbook.
     fn path_of_tasks(&self, name: &str, place: &Place) -> PathBuf {
-        let beside = place.source.name.parent().unwrap_or(Path::new("")).join(name);
-        let of_role = self.role.iter().flat_map(|role| [role.path.join("tasks").join(name), role.path.join(name)]);
-        let more = of_role.chain([self.search.playbook.join(name)]).collect::<Vec<_>>();
+        let name = from_home(name);
+        let beside = place.source.name.parent().unwrap_or(Path::new("")).join(&name);
+        let of_role = self.role.iter().flat_map(|role| [role.path.join("tasks"), role.path.clone()]);
+        let folders = of_role.chain([self.home.clone(), self.home.join("tasks"), self.search.playbook.clone()]);
+        let mut more = folders.map(|folder| folder.join(&name));
         let is_there = |path: &PathBuf| looks::at(path, Path::exists);
-        if is_there(&beside) { beside } else { more.into_iter().find(is_there).unwrap_or(beside) }
+        if is_there(&beside) { beside } else { more.find(is_there).unwrap_or(beside) }
     }
 
     /// Reads the plays of another playbook; their tasks inherit the keywords of the import.
     pub(super) fn import_playbook(&mut self, entries: &[Entry], import: &Entry) -> Vec<Play> {
-        self.check_keys(entries, IMPORT_PLAYBOOK, "`import_playbook`");
-        let mut above = Directives::default();
-        for entry in entries {
-            if matches!(entry.key.as_str(), "when" | "tags" | "vars") {
-                self.directive(entry, &mut above);
-            }
-        }
-        let Some((name, place)) = self.import_path(import, "file") else { return Vec::new() };
-        let path = self.path_of_playbook(&name, &place);
-        let folder = path.parent().unwrap_or(Path::new("")).to_path_buf();
-        let home = std::mem::replace(&mut self.home, folder);
-        let mut plays = self.with_path(path, &place, |reader, root| reader.plays(root)).unwrap_or_default();
-        self.home = home;
+        let above = self.playbook_directives(entries);
+        let outer = self.above.len();
+        self.above.extend(above.vars.iter().cloned());
+        // What the previous play has defined does not count here.
+        (self.vars, self.vars_files) = (Vec::new(), Vec::new());
+        let mut plays = self.plays_of(import).unwrap_or_default();
+        self.above.truncate(outer);
         for play in &mut plays {
             inherit(&mut play.directives, &above);
         }
+        plays
+    }
+
+    /// Reads the keywords beside `import_playbook`.
+    fn playbook_directives(&mut self, entries: &[Entry]) -> Directives {
+        let mut above = Directives::default();
+        for entry in entries {
+            let is_shared = |row: &Keyword| row.belongs_to(Home::Play) && row.belongs_to(Home::Task);
+            if matches!(entry.key.as_str(), "when" | "tags" | "vars") {
+                self.directive(entry, &mut above);
+            } else if entry.key != "name" && keyword(&entry.key).is_some_and(is_shared) {
+                let message = format!("`{}` has no effect on `import_playbook`", entry.key);
+                self.warn(&entry.key_place, message, "put it on the imported plays");
+            } else {
+                self.check_keys(std::slice::from_ref(entry), IMPORT_PLAYBOOK, "`import_playbook`");
+            }
+        }
+        // A variable of this name is a further way to write tags.
+        if let Some(at) = above.vars.iter().position(|entry| entry.key == "tags") {
+            let tags = above.vars.remove(at);
+            above.tags.extend(self.tags(&tags));
+        }
+        above
+    }
+
+    /// Reads the plays of the playbook that an import names. Modules and filters beside it become known.
+    fn plays_of(&mut self, import: &Entry) -> Option<Vec<Play>> {
+        let (name, place) = self.import_path(import, "file")?;
+        let path = self.path_of_playbook(&name, &place);
+        let folder = path.parent().unwrap_or(Path::new("")).to_path_buf();
+        if folder != self.search.playbook && looks::at(&folder, Ansible::has_plugins) {
+            self.search.ansible.learn_from(&folder);
+        }
+        let home = std::mem::replace(&mut self.home, folder);
+        let plays = self.with_path(path, &place, |reader, root| reader.plays(root));
+        self.home = home;
         plays
     }
 
@@ -134,13 +180,16 @@ impl Reader<'_> {
 
     /// Returns where a playbook to import is: beside this one, in a collection, or in the program.
     fn path_of_playbook(&self, name: &str, place: &Place) -> PathBuf {
-        let path = place.source.name.parent().unwrap_or(Path::new("")).join(name);
+        let path = place.source.name.parent().unwrap_or(Path::new("")).join(from_home(name));
         if path.exists() {
             return path;
         }
         if let Some((namespace, collection, playbook)) = in_a_collection(name) {
             let folders = self.search.in_collection(namespace, collection, "playbooks");
-            if let Some(found) = folders.iter().find_map(|folder| file_in(folder, playbook)) {
+            let among = |folders: Vec<PathBuf>| folders.iter().find_map(|folder| file_in(folder, playbook));
+            let is_shipped = Shipped::of(Path::new(name)).is_some();
+            let in_python = || (!is_shipped).then(|| self.search.in_python(namespace, collection, "playbooks"));
+            if let Some(found) = among(folders).or_else(|| among(in_python()?)) {
                 return found;
             }
         }
@@ -156,18 +205,7 @@ impl Reader<'_> {
         take: impl FnOnce(&mut Self, &Node) -> T,
     ) -> Option<T> {
         let real = identity(&path);
-        if self.files.iter().any(|(file, _)| *file == real) {
-            let folder = place.source.name.parent().unwrap_or(Path::new(""));
-            let name = path.strip_prefix(folder).unwrap_or(&path).display();
-            let chain: Vec<String> = self.files.iter().map(|(_, name)| name.display().to_string()).collect();
-            let help = format!("the files being read are {}", chain.join(" → "));
-            self.problem_with(place, format!("`{name}` imports itself"), help);
-            return None;
-        }
-        self.imported += 1;
-        if self.files.len() > DEPTH || self.imported > FILES {
-            let message = format!("more than {DEPTH} nested imports, or more than {FILES} files in all");
-            self.problem(place, message);
+        if !self.may_open(&real, &path, place) {
             return None;
         }
         match self.read(&path, self.is_part(&path)) {
@@ -178,7 +216,7 @@ impl Reader<'_> {
                 Some(taken)
             }
             Err(Unread::File(why)) => {
-                self.problem(place, format!("can't read `{}`: {why}", path.display()));
+                self.report_absent(Problem::new(place, format!("can't read `{}`: {why}", path.display())));
                 None
             }
             Err(Unread::Text(problem)) => {
@@ -188,14 +226,42 @@ impl Reader<'_> {
         }
     }
 
+    /// Counts a file, and returns whether it may be read: it is not open yet, and no limit is reached.
+    fn may_open(&mut self, real: &Path, path: &Path, place: &Place) -> bool {
+        let open = self.files.iter().rposition(|(file, _)| file == real);
+        if let Some(outside) = self.ahead {
+            self.read_ahead += 1;
+            // A file may include itself until a condition ends that.
+            if open.is_some_and(|at| at < outside) || self.files.len() > DEPTH || self.read_ahead > AHEAD {
+                self.is_cut.set(true);
+                return false;
+            }
+        } else {
+            self.imported += 1;
+        }
+        if open.is_some() {
+            let folder = place.source.name.parent().unwrap_or(Path::new(""));
+            let name = path.strip_prefix(folder).unwrap_or(path).display();
+            let chain: Vec<String> = self.files.iter().map(|(_, name)| name.display().to_string()).collect();
+            let help = format!("the files being read are {}", chain.join(" → "));
+            self.problem_with(place, format!("`{name}` imports itself"), help);
+            return false;
+        }
+        let is_within = self.files.len() <= DEPTH && self.imported <= FILES;
+        if !is_within {
+            self.problem(place, format!("more than {DEPTH} nested imports, or more than {FILES} files in all"));
+        }
+        is_within
+    }
+
     fn read(&mut self, path: &Path, part: bool) -> Result<Arc<Node>, Unread> {
         files::read(path, part, &self.search.vault, |source| self.sources.push(Arc::clone(source)))
     }
 
     /// Whether a file is one of the tasks or handlers of the role that is being read.
     fn is_part(&self, path: &Path) -> bool {
-        let folder = path.parent().and_then(Path::parent);
-        self.role.as_ref().is_some_and(|role| folder == Some(role.path.as_path()))
+        let is_inside = |rest: &Path| rest.components().all(|part| part != Component::ParentDir);
+        self.role.as_ref().is_some_and(|role| path.strip_prefix(&role.path).is_ok_and(is_inside))
     }
 
     /// Reads a file of a role that contains no tasks.
@@ -216,6 +282,37 @@ impl Reader<'_> {
             }
         }
     }
+}
+
+/// Returns an import with all of its arguments in one mapping, also those in one line (`name=x`) and under `args:`. A bare path stays as it is.
+pub(super) fn with_arguments(entries: &[Entry], import: &Entry) -> Entry {
+    let more = entries.iter().filter(|entry| entry.key == "args").filter_map(|entry| entry.value.as_mapping());
+    let mut all: Vec<Entry> = more.flatten().cloned().collect();
+    match &import.value.value {
+        NodeValue::Mapping(own) => all.extend(own.iter().cloned()),
+        NodeValue::Null if !all.is_empty() => {}
+        _ => match pairs(&import.value) {
+            Some(own) => all.extend(own),
+            None => return import.clone(),
+        },
+    }
+    let mut merged: Vec<Entry> = Vec::new();
+    for entry in all {
+        merged.retain(|known| known.key != entry.key);
+        merged.push(entry);
+    }
+    Entry { value: Node::new(&import.value.place, NodeValue::Mapping(merged)), ..import.clone() }
+}
+
+/// Returns the arguments of a line that consists of `key=value` words only.
+pub(super) fn pairs(line: &Node) -> Option<Vec<Entry>> {
+    let (pairs, rest) = key_values(line.as_str()?).ok()?;
+    let entries = pairs.into_iter().map(|(key, text)| Entry {
+        key,
+        key_place: line.place.clone(),
+        value: Node::new(&line.place, NodeValue::String(text, ScalarStyle::Quoted)),
+    });
+    Some(entries.collect::<Vec<_>>()).filter(|entries| rest.is_empty() && !entries.is_empty())
 }
 
 /// Merges the keywords of an import into those of a play: `when` comes first, `tags` add up, `vars` win.

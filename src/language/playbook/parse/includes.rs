@@ -1,27 +1,36 @@
 //! Files that tasks include while the playbook runs: `include_tasks`, `include_role` and `include_vars`.
 //!
-//! They are read as far as their paths are known, so that faults in them are reported before the run. During the run, the engine reads them again, by
-//! the functions at the end.
+//! They are read as far as their paths are known, so that faults in them are reported before the run. During the run, the engine reads them again.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use wildmatch::WildMatch;
 
-use crate::inventory::{Entry, Node, NodeValue, Place, Problem, Source};
+use crate::inventory::{Entry, Node, NodeValue, Place, Problem};
 
-use super::roles::Wanted;
-use super::search::{Search, file_in};
+use super::Reader;
+use super::imports::pairs;
+use super::search::file_in;
 use super::shapes::is_template;
-use super::{Brought, Parser, Reader};
-use crate::playbook::{Block, Directives, Handler, Include, Item, Role, Task};
+use crate::playbook::{Block, Directives, Handler, Include, Role, Task};
 
 /// How many files a path with a template may stand for, if these are to be looked at before the run.
 const CANDIDATES: usize = 32;
 
+/// What was read for an include before the run.
+struct Ahead {
+    block: Option<Block>,
+    handlers: Vec<Handler>,
+    /// The first fault in it.
+    fault: Option<Problem>,
+    /// Whether only the run can read all of it.
+    is_cut: bool,
+}
+
 impl Reader<'_> {
     /// Reads what a task may include, if it is an include. Directives under `apply:` leave its arguments, since they are for other tasks.
     pub(super) fn look_ahead(&mut self, task: &mut Task) {
+        self.check_end_role(task);
         if !["include_tasks", "include_role", "include_vars"].contains(&task.module.as_str()) {
             return;
         }
@@ -33,12 +42,30 @@ impl Reader<'_> {
             let apply = entries.remove(at);
             include.apply = self.applied(&apply);
         }
+        take_pairs(&mut task.args);
         match task.module.as_str() {
             "include_tasks" => self.tasks_ahead(task, &mut include),
             "include_role" => self.role_ahead(task, &mut include),
             _ => self.vars_ahead(task, &mut include),
         }
+        if self.is_included {
+            // The run has started, so the include reports its faults itself.
+            task.missing = None;
+        }
         task.include = Some(Box::new(include));
+    }
+
+    /// Refuses `meta: end_role` where there is no role to end.
+    fn check_end_role(&mut self, task: &Task) {
+        let action = task.args.get("_raw_params").and_then(Node::as_str).filter(|_| task.module == "meta");
+        if action.map(str::trim) != Some("end_role") {
+            return;
+        }
+        if self.in_handlers {
+            self.problem(&task.args.place, "a handler can't end a role");
+        } else if self.role.is_none() {
+            self.problem_with(&task.args.place, "`end_role` outside of a role", "`end_host` ends the play for a host");
+        }
     }
 
     /// Refuses keywords that would have no effect, since the included tasks do not inherit them.
@@ -61,12 +88,9 @@ impl Reader<'_> {
         ];
         for (keyword, node) in given {
             if let Some(node) = node {
-                let message = format!("`{keyword}` can't be used with `{}`", task.module);
-                self.problem_with(
-                    &node.place,
-                    message,
-                    format!("for the included tasks, write `apply: {{{keyword}: …}}`"),
-                );
+                let problem = Problem::new(&node.place, format!("`{keyword}` can't be used with `{}`", task.module));
+                let found = if self.search.ignores_include_keywords { &mut self.warnings } else { &mut self.problems };
+                found.push(problem.help(format!("for the included tasks, write `apply: {{{keyword}: …}}`")));
             }
         }
     }
@@ -76,7 +100,7 @@ impl Reader<'_> {
         match &apply.value.value {
             NodeValue::Mapping(entries) => {
                 for entry in entries {
-                    if !self.directive(entry, &mut directives) {
+                    if entry.key != "name" && !self.directive(entry, &mut directives) {
                         self.problem(&entry.key_place, format!("`apply` can't set `{}`", entry.key));
                     }
                 }
@@ -87,60 +111,86 @@ impl Reader<'_> {
         directives
     }
 
-    fn tasks_ahead(&mut self, task: &Task, include: &mut Include) {
-        let Some(node) = path_of(&task.args) else { return };
-        let Some(name) = node.as_str() else { return };
-        let folders = task_folders(self.role.as_deref(), &node.place, &self.search.playbook);
-        let read = |reader: &mut Self, path: PathBuf| {
-            let mut block = Block::new(&node.place);
-            block.block = reader.with_path(path, &node.place, |reader, root| reader.item_list(root, "the file"))?;
-            Some(block)
-        };
-        if !is_template(name) {
-            match folders.iter().find_map(|folder| file_in(folder, name)) {
-                // A file may include itself until a condition ends that.
-                Some(path) if self.is_open(&path) => include.open = true,
-                Some(path) => include.known.extend(read(self, path)),
-                // It may be written by an earlier task, or never be needed.
-                None if task.is_conditional() => include.open = true,
-                None => self.problems.push(missing(&node.place, name, &folders)),
+    fn tasks_ahead(&mut self, task: &mut Task, include: &mut Include) {
+        let Some(node) = path_of(&task.args).cloned() else {
+            include.open = true;
+            if task.computed.arguments.is_empty() {
+                self.problem(&task.module_place, "`include_tasks` does not name a file");
             }
             return;
-        }
-        include.open = true;
-        for path in candidates(name, &folders) {
-            if !self.is_open(&path) {
-                include.known.extend(self.silently(|reader| read(reader, path)).flatten());
+        };
+        let Some(name) = node.as_str().map(str::trim) else { return };
+        let folders = self.task_folders(&node.place);
+        if is_template(name) {
+            include.open = true;
+            for path in candidates(name, &folders) {
+                let ahead = self.read_ahead(false, |reader| reader.task_file(path, &node.place));
+                if ahead.fault.is_none() {
+                    ahead.add_to(include);
+                }
             }
+        } else if let Some(path) = folders.iter().find_map(|folder| file_in(folder, name)) {
+            task.missing = self.read_ahead(true, |reader| reader.task_file(path, &node.place)).add_to(include);
+        } else {
+            // An earlier task may write the file.
+            include.open = true;
+            task.missing = (!task.is_conditional()).then(|| missing(&node.place, name, &folders));
         }
     }
 
-    fn role_ahead(&mut self, task: &Task, include: &mut Include) {
+    /// Reads a file of tasks that is included at `place`.
+    pub(super) fn task_file(&mut self, path: PathBuf, place: &Place) -> Option<Block> {
+        let block = self.with_path(path, place, |reader, root| reader.item_list(root, "the file"))?;
+        Some(Block { block, ..Block::new(place) })
+    }
+
+    fn role_ahead(&mut self, task: &mut Task, include: &mut Include) {
+        if !task.computed.arguments.is_empty() {
+            include.open = true;
+            return;
+        }
         let entry = Entry { key: task.module.clone(), key_place: task.module_place.clone(), value: task.args.clone() };
         let Some(wanted) = self.asked_role(&entry, Directives::default()) else { return };
-        let is_open = wanted.from.iter().any(|(_, node)| node.as_str().is_some_and(is_template));
-        if is_open || wanted.name.as_str().is_none_or(is_template) || task.is_conditional() {
-            // Whatever is wrong with a role that may not be needed is reported when it is included.
-            include.open = true;
-            let found = self.silently(|reader| reader.role_apart(wanted.clone()));
-            if let Some((block, handlers)) = found.flatten() {
-                include.known.push(block);
-                include.handlers = handlers;
-            }
-            return;
+        let names = wanted.from.iter().map(|(_, node)| node).chain([&wanted.name]);
+        let is_certain = !names.filter_map(Node::as_str).any(is_template) && !task.is_conditional();
+        let ahead = self.read_ahead(is_certain, |reader| reader.role(wanted));
+        // Whatever is wrong with a role that may not be needed is reported when it is included.
+        if is_certain || ahead.fault.is_none() {
+            task.missing = ahead.add_to(include);
         }
-        if let Some((block, handlers)) = self.role_apart(wanted) {
-            include.known.push(block);
-            include.handlers = handlers;
-        }
+        include.open |= !is_certain;
     }
 
-    /// Reads a role without adding it to the play.
-    fn role_apart(&mut self, wanted: Wanted) -> Option<(Block, Vec<Handler>)> {
-        let before = std::mem::take(&mut self.brought);
-        let block = self.role(wanted);
-        let brought = std::mem::replace(&mut self.brought, before);
-        Some((block?, brought.handlers))
+    /// Reads what a task may include, without adding anything to the play. Its faults do not count as those of the playbook, and its warnings only if
+    /// it `is_certain` to be the file that the task means.
+    fn read_ahead(&mut self, is_certain: bool, read: impl FnOnce(&mut Self) -> Option<Block>) -> Ahead {
+        let (problems, warnings) = (self.problems.len(), self.warnings.len());
+        let (handlers, exported) = (self.brought.imported.handlers.len(), self.brought.imported.exported.len());
+        let outer = self.ahead.replace(self.files.len());
+        let was_cut = self.is_cut.replace(false);
+        let block = read(self);
+        let is_cut = self.is_cut.replace(was_cut);
+        self.ahead = outer;
+        self.brought.imported.exported.truncate(exported);
+        if !is_certain {
+            self.warnings.truncate(warnings);
+        }
+        let fault = self.problems.drain(problems..).next().filter(|_| !is_cut);
+        Ahead { block, handlers: self.brought.imported.handlers.split_off(handlers), fault, is_cut }
+    }
+
+    /// Returns the folders where the tasks of a file at `place` find files to include, in order.
+    pub(super) fn task_folders(&self, place: &Place) -> Vec<PathBuf> {
+        let beside = place.source.name.parent().unwrap_or(Path::new("")).to_path_buf();
+        let mut folders = Vec::new();
+        if let Some(role) = &self.role {
+            folders.extend(self.in_handlers.then(|| role.path.join("handlers")));
+            folders.extend([role.path.join("tasks"), beside, role.path.clone(), self.home.join("tasks")]);
+        } else {
+            folders.push(beside);
+        }
+        folders.extend([self.home.clone(), self.search.playbook.clone()]);
+        folders
     }
 
     fn vars_ahead(&mut self, task: &Task, include: &mut Include) {
@@ -149,7 +199,7 @@ impl Reader<'_> {
             return;
         }
         let named = path_of(&task.args).and_then(Node::as_str);
-        let folders = vars_folders(self.role.as_deref(), &task.place, &self.search.playbook);
+        let folders = vars_folders(self.role.as_deref(), &task.place, &self.home);
         let files = match (named, task.args.get("dir").and_then(Node::as_str)) {
             (Some(name), _) if is_template(name) => candidates(name, &folders),
             (Some(name), _) => folders.iter().find_map(|folder| file_in(folder, name)).into_iter().collect(),
@@ -161,26 +211,33 @@ impl Reader<'_> {
         };
         include.open = files.is_empty() || named.is_some_and(is_template);
         for path in files {
-            let entries = self.silently(|reader| reader.yaml(&path)).flatten();
+            let problems = self.problems.len();
+            let entries = self.yaml(&path);
+            include.open |= entries.is_none();
+            self.problems.truncate(problems);
             let entries = entries.iter().filter_map(|root| root.as_mapping()).flatten();
             include.sets.extend(entries.map(|entry| entry.key.clone()));
         }
     }
+}
 
-    /// Whether a file is being read.
-    fn is_open(&self, path: &Path) -> bool {
-        let real = super::imports::identity(path);
-        self.files.iter().any(|(file, _)| *file == real)
+impl Ahead {
+    /// Adds what was read to its include, and returns its first fault.
+    fn add_to(self, include: &mut Include) -> Option<Problem> {
+        include.open |= self.is_cut || self.fault.is_some();
+        include.known.extend(self.block);
+        include.handlers.extend(self.handlers);
+        self.fault
     }
+}
 
-    /// Reads something that may not be needed: if it has faults, they are not reported, and `None` is returned.
-    fn silently<T>(&mut self, read: impl FnOnce(&mut Self) -> T) -> Option<T> {
-        let (problems, warnings) = (self.problems.len(), self.warnings.len());
-        let found = read(self);
-        let is_good = self.problems.len() == problems;
-        self.problems.truncate(problems);
-        self.warnings.truncate(warnings);
-        is_good.then_some(found)
+/// Turns free text that consists of `key=value` words into arguments.
+fn take_pairs(args: &mut Node) {
+    if let Some(own) = args.get("_raw_params").and_then(pairs)
+        && let NodeValue::Mapping(entries) = &mut args.value
+    {
+        entries.retain(|entry| entry.key != "_raw_params" && own.iter().all(|other| other.key != entry.key));
+        entries.extend(own);
     }
 }
 
@@ -189,13 +246,14 @@ fn path_of(args: &Node) -> Option<&Node> {
     args.get("file").or_else(|| args.get("_raw_params"))
 }
 
-fn missing(place: &Place, name: &str, folders: &[PathBuf]) -> Problem {
+pub(super) fn missing(place: &Place, name: &str, folders: &[PathBuf]) -> Problem {
     let folders = folders.iter().map(|folder| match folder.as_os_str().is_empty() {
         true => ".".to_owned(),
         false => folder.display().to_string(),
     });
     let mut folders: Vec<String> = folders.collect();
-    folders.dedup();
+    let mut seen = std::collections::HashSet::new();
+    folders.retain(|folder| seen.insert(folder.clone()));
     Problem::new(place, format!("there is no file `{name}` in {}", folders.join(", ")))
 }
 
@@ -232,146 +290,10 @@ fn candidates(name: &str, folders: &[PathBuf]) -> Vec<PathBuf> {
     found
 }
 
-/// Returns the folders where the tasks of a file at `place` find files to include, in order.
-fn task_folders(role: Option<&Role>, place: &Place, playbook: &Path) -> Vec<PathBuf> {
-    let beside = place.source.name.parent().unwrap_or(Path::new("")).to_path_buf();
-    let of_role = role.map(|role| role.path.join("tasks"));
-    of_role
-        .into_iter()
-        .chain([beside])
-        .chain(role.map(|role| role.path.clone()))
-        .chain([playbook.to_path_buf()])
-        .collect()
-}
-
-/// Returns the folders where `include_vars` finds its files, in order.
-fn vars_folders(role: Option<&Role>, place: &Place, playbook: &Path) -> Vec<PathBuf> {
-    let beside = place.source.name.parent().unwrap_or(Path::new("")).to_path_buf();
-    let of_role = role.iter().flat_map(|role| [role.path.join("vars"), role.path.clone()]).collect::<Vec<_>>();
-    of_role.into_iter().chain([beside.join("vars"), beside, playbook.join("vars"), playbook.to_path_buf()]).collect()
-}
-
-/// What a file or role adds to a run.
-#[derive(Debug)]
-pub struct Included {
-    /// The roles that a role depends on, in the order in which they run before it.
-    pub needs: Vec<Block>,
-    /// Its tasks.
-    pub block: Block,
-    /// Its handlers.
-    pub handlers: Vec<Handler>,
-    /// The role whose variables the rest of the play sees too.
-    pub exported: Vec<Arc<Role>>,
-}
-
-impl Included {
-    /// Takes the roles that the role depends on out of its tasks, since a host that has run one of them does not run it again.
-    pub fn take_needs(&mut self) {
-        take_needs(&mut self.block, &[], &mut self.needs);
-    }
-}
-
-fn take_needs(block: &mut Block, around: &[Directives], needs: &mut Vec<Block>) {
-    let around: Vec<Directives> = around.iter().chain([&block.directives]).cloned().collect();
-    for item in std::mem::take(&mut block.block) {
-        match item {
-            Item::Block(mut inner) if inner.directives.role.as_ref().is_some_and(|role| role.is_dependency) => {
-                take_needs(&mut inner, &around, needs);
-                let within = |inner: Block, directives: &Directives| {
-                    let place = inner.place.clone();
-                    Block {
-                        directives: directives.clone(),
-                        block: vec![Item::Block(Box::new(inner))],
-                        ..Block::new(&place)
-                    }
-                };
-                // Only the dependency itself says which role the block belongs to.
-                let role = inner.directives.role.clone();
-                let mut whole = around.iter().rev().fold(*inner, within);
-                whole.directives.role = role;
-                needs.push(whole);
-            }
-            item => block.block.push(item),
-        }
-    }
-}
-
-impl<'a> Parser<'a> {
-    /// Reads the tasks that `include_tasks` names at `place`, for a task of this role.
-    ///
-    /// # Errors
-    /// Everything that is wrong with the file and those that it imports.
-    pub fn included_tasks(
-        self,
-        name: &str,
-        place: &Place,
-        role: Option<&Arc<Role>>,
-    ) -> Result<(PathBuf, Included), Vec<Problem>> {
-        let folders = task_folders(role.map(AsRef::as_ref), place, &self.search.playbook);
-        let path = folders.iter().find_map(|folder| file_in(folder, name));
-        let path = path.ok_or_else(|| vec![missing(place, name, &folders)])?;
-        let mut reader = self.reader_for_include(role);
-        let mut block = Block::new(place);
-        let tasks = reader.with_path(path.clone(), place, |reader, root| reader.item_list(root, "the file"));
-        block.block = tasks.unwrap_or_default();
-        let Brought { handlers, exported, .. } = std::mem::take(&mut reader.brought);
-        reader.ended(()).map(|_| (path, Included { needs: Vec::new(), block, handlers, exported }))
-    }
-
-    /// Reads the role that `include_role` names with these arguments, for a task of `role`.
-    ///
-    /// # Errors
-    /// Everything that is wrong with the role.
-    pub fn included_role(self, arguments: &Entry, role: Option<&Arc<Role>>) -> Result<Included, Vec<Problem>> {
-        let mut reader = self.reader_for_include(role);
-        let wanted = reader.asked_role(arguments, Directives::default());
-        let block = wanted.and_then(|wanted| reader.role(wanted)).unwrap_or_else(|| Block::new(&arguments.key_place));
-        let Brought { handlers, exported, .. } = std::mem::take(&mut reader.brought);
-        reader.ended(()).map(|_| Included { needs: Vec::new(), block, handlers, exported })
-    }
-
-    fn reader_for_include(self, role: Option<&Arc<Role>>) -> Reader<'a> {
-        Reader { role: role.cloned(), is_included: true, ..Reader::new(self.vocabulary, self.search) }
-    }
-}
-
-/// Reads the variables that `include_vars` names at `place`, for a task of this role: a file, or all files of a folder whose names fit.
-///
-/// # Errors
-/// If there is no such file, or it contains no variables.
-pub fn included_vars(
-    name: &str,
-    place: &Place,
-    role: Option<&Role>,
-    search: &Search,
-) -> Result<(PathBuf, Vec<Entry>), Problem> {
-    let folders = vars_folders(role, place, &search.playbook);
-    let path = folders.iter().find_map(|folder| file_in(folder, name)).ok_or_else(|| missing(place, name, &folders))?;
-    let text = crate::inventory::read_text(&path);
-    let text = text.map_err(|why| Problem::new(place, format!("can't read `{}`: {why}", path.display())))?;
-    let root = crate::inventory::from_yaml(&search.vault.source(Source::new(&path, text))?)?;
-    search.vault.hide(&root);
-    match root.value {
-        NodeValue::Mapping(entries) => Ok((path, entries)),
-        NodeValue::Null => Ok((path, Vec::new())),
-        _ => Err(Problem::new(&root.place, "a file of variables must be a mapping")),
-    }
-}
-
-/// Returns all tasks of a list, each with the directives of the blocks around it; `rescue` and `always` are left out.
-#[must_use]
-pub fn flat(items: &[Item]) -> Vec<(Task, Vec<Directives>)> {
-    let mut tasks = Vec::new();
-    for item in items {
-        match item {
-            Item::Task(task) => tasks.push(((**task).clone(), Vec::new())),
-            Item::Block(block) => {
-                let within = |(task, inner): (Task, Vec<Directives>)| {
-                    (task, std::iter::once(block.directives.clone()).chain(inner).collect())
-                };
-                tasks.extend(flat(&block.block).into_iter().map(within));
-            }
-        }
-    }
-    tasks
+/// Returns the folders where `include_vars` finds its files, in order: those of the role, of the roles around it, of the task's file and of the playbook.
+pub(super) fn vars_folders(role: Option<&Role>, place: &Place, playbook: &Path) -> Vec<PathBuf> {
+    let beside = place.source.name.parent().unwrap_or(Path::new(""));
+    let roles = role.into_iter().flat_map(|role| std::iter::once(role).chain(role.parents.iter().map(AsRef::as_ref)));
+    let folders = roles.map(|role| role.path.as_path()).chain([beside, playbook]);
+    folders.flat_map(|folder| [folder.join("vars"), folder.to_path_buf()]).collect()
 }

@@ -6,10 +6,12 @@ mod directives;
 mod files;
 mod handlers;
 mod imports;
+mod included;
 mod includes;
 mod inlined;
 mod items;
 mod keywords;
+mod known;
 mod module;
 mod play;
 mod prompts;
@@ -22,18 +24,19 @@ mod task;
 mod tests;
 
 pub use arguments::key_values;
-pub use includes::{Included, flat, included_vars};
+pub use included::{Included, Including, NotIncluded, flat, included_vars};
 #[doc(hidden)]
 pub use inlined::inlined;
-pub use search::Search;
+pub use search::{Search, paths_of_vars_file};
 
+use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::inventory::{Entry, Place, Problem, Source, from_yaml, looks, nearest};
+use crate::inventory::{Entry, Node, Place, Problem, Source, from_yaml, looks, nearest};
 
-use super::{Directives, Handler, Item, Playbook, Role, Vocabulary};
+use super::{Directives, Handler, Item, Playbook, Role, Scope, Vocabulary};
 use keywords::{Home, Verdict, keyword, nearest_keyword};
 
 /// Reads a playbook and the files that it imports. Roles are looked for where Ansible does by default.
@@ -104,12 +107,32 @@ struct Reader<'v> {
     files: Vec<(PathBuf, PathBuf)>,
     /// The number of files imported so far.
     imported: usize,
+    /// The variables of the task that includes what is being read, while the playbook runs.
+    including: Option<&'v dyn Scope>,
     /// Whether a task includes what is being read, while the playbook runs.
     is_included: bool,
+    /// While an include is read before the run, the number of files that were open when it was reached.
+    ahead: Option<usize>,
+    /// The number of files that were read for includes before the run.
+    read_ahead: usize,
+    /// Whether something was left out of the current include, because only the run can read it.
+    is_cut: Cell<bool>,
+    /// What the templates in paths, names and tags have given.
+    rendered: RefCell<Vec<String>>,
+    /// The problems that only say that a file or role does not exist.
+    absent: Vec<String>,
+    /// Whether handlers are being read.
+    in_handlers: bool,
+    /// Whether a role is being read that a task imports or includes, or one of its dependencies.
+    in_import: bool,
     /// Every text that was read, in order.
     sources: Vec<Arc<Source>>,
     /// The variables of the current play, for templates in the paths of imports.
     vars: Vec<Entry>,
+    /// The `vars_files` of the current play, for the same templates.
+    vars_files: Vec<Node>,
+    /// The `vars` of the imports around the current playbook, outermost first.
+    above: Vec<Entry>,
     /// The collections in which roles are looked for first.
     collections: Vec<String>,
     /// The folder of the playbook that is being read, which may be an imported one.
@@ -129,13 +152,20 @@ struct Reader<'v> {
 struct Brought {
     /// The tasks of `roles:`, which run before `tasks:`.
     tasks: Vec<Item>,
-    handlers: Vec<Handler>,
     /// How many lists of handlers there are so far.
     lists: usize,
-    /// The roles whose variables the whole play sees.
+    /// What `roles:` brings.
+    listed: OfRoles,
+    /// What the roles bring that tasks import.
+    imported: OfRoles,
+}
+
+/// The handlers and variables of some roles.
+#[derive(Default)]
+struct OfRoles {
+    handlers: Vec<Handler>,
+    /// The roles as the rest of the play sees them.
     exported: Vec<Arc<Role>>,
-    /// The roles that run, each with its parameters: the same one runs once.
-    seen: HashSet<String>,
 }
 
 impl<'v> Reader<'v> {
@@ -148,9 +178,19 @@ impl<'v> Reader<'v> {
             warnings: Vec::new(),
             files: Vec::new(),
             imported: 0,
+            including: None,
             is_included: false,
+            ahead: None,
+            read_ahead: 0,
+            is_cut: Cell::new(false),
+            rendered: RefCell::default(),
+            absent: Vec::new(),
+            in_handlers: false,
+            in_import: false,
             sources: Vec::new(),
             vars: Vec::new(),
+            vars_files: Vec::new(),
+            above: Vec::new(),
             collections: search.names.clone(),
             home: search.playbook.clone(),
             role: None,
@@ -185,6 +225,12 @@ impl Reader<'_> {
 
     fn problem_with(&mut self, place: &Place, message: impl Into<String>, help: impl Into<String>) {
         self.problems.push(Problem::new(place, message).help(help));
+    }
+
+    /// Reports that a file or role does not exist. Unlike other faults in included files, that can be rescued.
+    fn report_absent(&mut self, problem: Problem) {
+        self.absent.push(problem.to_string());
+        self.problems.push(problem);
     }
 
     fn warn(&mut self, place: &Place, message: impl Into<String>, help: impl Into<String>) {

@@ -3,18 +3,10 @@
 use crate::inventory::{Entry, Node, NodeValue, Place, Problem, nearest};
 
 use super::keywords::Home;
-use super::search::collection_of;
+use super::search::{collection_of, items, words};
 use super::shapes::{is_template, kind};
-use super::{Brought, Reader, imports, keyword_name, listed, without_collection};
-use crate::playbook::{Directives, Gathering, HostOrder, Item, Play, Rolling, TaskOrder};
-
-const ORDERS: [(&str, HostOrder); 5] = [
-    ("inventory", HostOrder::Inventory),
-    ("reverse_inventory", HostOrder::ReverseInventory),
-    ("sorted", HostOrder::Sorted),
-    ("reverse_sorted", HostOrder::ReverseSorted),
-    ("shuffle", HostOrder::Shuffle),
-];
+use super::{Brought, Reader, imports, keyword_name, listed};
+use crate::playbook::{Directives, Gathering, Handler, HostOrder, Item, Play, Rolling, Strategy, TaskOrder};
 
 const TASK_ORDERS: [(&str, TaskOrder); 2] = [("play", TaskOrder::Play), ("leader_last", TaskOrder::LeaderLast)];
 
@@ -52,6 +44,7 @@ impl Reader<'_> {
         self.brought = Brought::default();
         // The paths of imports may use them, wherever in the play they stand.
         self.vars = node.get("vars").and_then(Node::as_mapping).unwrap_or_default().to_vec();
+        self.vars_files = node.get("vars_files").map(items).unwrap_or_default().to_vec();
         // Roles are looked for in them, wherever in the play they stand.
         self.collections = node.get("collections").map(words).unwrap_or_default();
         // A playbook of a collection finds the collection's own roles and modules first.
@@ -62,7 +55,7 @@ impl Reader<'_> {
         play.collections.clone_from(&self.collections);
         let mut hosts = false;
         let mut task_like = false;
-        for entry in entries {
+        for entry in in_order(entries) {
             match self.keyword(entry, Home::Play) {
                 Some(true) => {}
                 Some(false) => continue,
@@ -85,28 +78,28 @@ impl Reader<'_> {
         if !hosts && !task_like {
             self.problem_with(&node.place, "the play has no `hosts`", "name the hosts that it is for: `hosts: etcd`");
         }
-        let Brought { tasks, handlers, exported, lists, .. } = std::mem::take(&mut self.brought);
-        play.tasks.splice(0..0, tasks);
-        play.handlers.iter_mut().for_each(|handler| handler.list = lists + 1);
-        play.handlers.splice(0..0, handlers);
-        play.roles = exported;
+        if let (Some(user), Some(other)) = (node.get("user"), node.get("remote_user")) {
+            let problem = Problem::new(&user.place, "the play has both `user` and `remote_user`");
+            self.problems.push(problem.help("remove `user`, the older name").related(&other.place, "also here"));
+        }
+        add_roles(&mut play, std::mem::take(&mut self.brought));
         hosts.then_some(play)
     }
 
     fn play_keyword(&mut self, entry: &Entry, play: &mut Play) {
+        // A keyword without a value counts as not written.
+        if matches!(entry.value.value, NodeValue::Null) && !matches!(entry.key.as_str(), "hosts" | "rolling") {
+            return;
+        }
         match entry.key.as_str() {
+            "name" if entry.value.as_str().is_some_and(|name| name.trim().is_empty()) => {}
             "name" => play.name = self.text(entry),
             "hosts" => self.check_hosts(entry, play),
             "serial" => play.serial = self.serial(entry),
-            "order" => play.order = self.named(entry, &ORDERS).unwrap_or_default(),
+            "order" if entry.value.as_str().is_some_and(is_template) => play.order_template = Some(entry.value.clone()),
+            "order" => play.order = self.named(entry, &HostOrder::NAMES).unwrap_or_default(),
             "rolling" => play.rolling = self.rolling(entry),
-            "strategy" => {
-                let mut bare = entry.clone();
-                if let NodeValue::String(name, _) = &mut bare.value.value {
-                    *name = without_collection(name).to_owned();
-                }
-                play.strategy = self.one_of(&bare, &["linear", "free", "host_pinned"]);
-            }
+            "strategy" => play.strategy = self.strategy(entry),
             "gather_facts" => play.gather_facts = self.boolean(entry),
             "vars_prompt" => play.prompts = self.prompts(entry),
             // The name that `remote_user` had first.
@@ -131,6 +124,19 @@ impl Reader<'_> {
         }
     }
 
+    /// Reads the name of a strategy. One that quorate does not have is replaced at once, so that the warning comes before the run.
+    fn strategy(&mut self, entry: &Entry) -> Option<Node> {
+        let mut node = self.text(entry)?;
+        if let NodeValue::String(name, _) = &mut node.value
+            && !is_template(name)
+        {
+            let (strategy, warning) = Strategy::called(name);
+            self.warnings.extend(warning.map(|text| Problem::new(&node.place, text)));
+            strategy.name().clone_into(name);
+        }
+        Some(node)
+    }
+
     fn check_hosts(&mut self, entry: &Entry, play: &mut Play) {
         let before = self.problems.len();
         let patterns = self.texts(entry);
@@ -146,8 +152,8 @@ impl Reader<'_> {
     /// Reads a number of hosts, a percentage, or a list of these; fractions are cut off (`2.5` is 2), as in Ansible.
     fn serial(&mut self, entry: &Entry) -> Option<Node> {
         match &entry.value.value {
-            NodeValue::Null => None,
-            NodeValue::Sequence(sizes) if !sizes.is_empty() => {
+            NodeValue::Sequence(sizes) if sizes.is_empty() => None,
+            NodeValue::Sequence(sizes) => {
                 let sizes: Vec<Option<Node>> = sizes.iter().map(|size| self.batch_size(size)).collect();
                 let sizes = sizes.into_iter().collect::<Option<Vec<Node>>>()?;
                 Some(Node { value: NodeValue::Sequence(sizes), ..entry.value.clone() })
@@ -238,7 +244,7 @@ impl Reader<'_> {
         fits.then(|| entry.value.clone())
     }
 
-    /// Reads a percentage of the hosts, from 0 to 100; `30%` is 30.
+    /// Reads a percentage of the hosts; `30%` is 30.
     fn percentage(&mut self, entry: &Entry) -> Option<Node> {
         let mut bare = entry.clone();
         if let Some(number) = entry.value.as_str().and_then(|text| text.trim().strip_suffix('%')) {
@@ -251,19 +257,14 @@ impl Reader<'_> {
             _ => false,
         };
         if over {
-            self.problem(&node.place, format!("`{}` must be 100 or less", entry.key));
-            return None;
+            self.warn(&node.place, format!("`{}` above 100 has no effect", entry.key), "write 100 or less");
         }
         Some(node)
     }
 
     /// Reads paths, or lists of paths of which the first that exists is used.
     fn vars_files(&mut self, entry: &Entry) -> Vec<Node> {
-        let items = match &entry.value.value {
-            NodeValue::Sequence(items) => items.as_slice(),
-            NodeValue::Null => &[],
-            _ => std::slice::from_ref(&entry.value),
-        };
+        let items = items(&entry.value);
         for item in items {
             self.texts(&Entry { value: item.clone(), ..entry.clone() });
         }
@@ -271,10 +272,21 @@ impl Reader<'_> {
     }
 }
 
-/// Returns the texts of a list, or one text.
-fn words(node: &Node) -> Vec<String> {
-    let items = node.as_sequence().unwrap_or(std::slice::from_ref(node));
-    items.iter().filter_map(Node::as_str).map(str::to_owned).collect()
+/// Returns the keywords of a play with `roles` first: the paths of imports see their variables, wherever in the play they are.
+fn in_order(entries: &[Entry]) -> impl Iterator<Item = &Entry> {
+    let is_roles = |entry: &&Entry| entry.key == "roles";
+    entries.iter().filter(is_roles).chain(entries.iter().filter(move |entry| !is_roles(entry)))
+}
+
+/// Adds what its roles bring to a play. Handlers run in this order: those of `roles:`, the play's own, those of imported roles.
+fn add_roles(play: &mut Play, brought: Brought) {
+    let Brought { tasks, lists, listed, imported } = brought;
+    play.tasks.splice(0..0, tasks);
+    let parts = [listed.handlers, std::mem::take(&mut play.handlers), imported.handlers];
+    for (part, handlers) in parts.into_iter().enumerate() {
+        play.handlers.extend(handlers.into_iter().map(|own| Handler { list: part * lists + own.list, ..own }));
+    }
+    play.roles = [listed.exported, imported.exported].concat();
 }
 
 fn empty_play(place: &Place) -> Play {
@@ -284,6 +296,7 @@ fn empty_play(place: &Place) -> Play {
         hosts: Node::new(place, NodeValue::Null),
         serial: None,
         order: HostOrder::default(),
+        order_template: None,
         strategy: None,
         rolling: None,
         gather_facts: None,

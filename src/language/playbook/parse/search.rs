@@ -1,18 +1,21 @@
-//! Where the files are that a playbook names: roles, collections, and templates in their paths.
+//! Where the files are that a playbook names: roles, collections, tasks and variables.
 
+use std::collections::HashMap;
 use std::env;
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::LazyLock;
+
+use parking_lot::Mutex;
 
 use crate::ansible::Ansible;
-use crate::inventory::{Entry, Node, NodeValue, Problem, ScalarStyle, Vault, looks};
-use crate::playbook::{Scope, Templates, Variable};
-
-use super::Reader;
-use super::imports::identity;
-use super::shapes::is_template;
+use crate::inventory::{Entry, Node, NodeValue, Vault, looks};
 
 /// The extensions of files that roles consist of; a name may leave them out.
 const ENDINGS: [&str; 3] = [".yml", ".yaml", ".json"];
+
+/// The folder that contains the namespaces of collections.
+const COLLECTIONS: &str = "ansible_collections";
 
 /// Where roles and collections are, and what is known when a playbook is read.
 #[derive(Clone, Debug, Default)]
@@ -31,6 +34,10 @@ pub struct Search {
     pub vault: Vault,
     /// The ansible-core that has the modules that quorate does not have.
     pub ansible: Ansible,
+    /// `private_role_vars`: whether roles keep their variables from the rest of the play. `None` means that only included roles do.
+    pub private_role_vars: Option<bool>,
+    /// `invalid_task_attribute_failed = false`: whether a keyword that an include cannot have is only a warning.
+    pub ignores_include_keywords: bool,
 }
 
 impl Search {
@@ -49,15 +56,44 @@ impl Search {
             extra: Vec::new(),
             vault: Vault::default(),
             ansible: Ansible::default(),
+            private_role_vars: None,
+            ignores_include_keywords: false,
         }
     }
 
     /// Returns the folders in which a part of a collection, such as its roles, may be.
     pub(super) fn in_collection(&self, namespace: &str, name: &str, part: &str) -> Vec<PathBuf> {
         let own = self.playbook.join("collections");
-        let folder = |root: &PathBuf| root.join("ansible_collections").join(namespace).join(name).join(part);
-        std::iter::once(&own).chain(&self.collections).map(folder).collect()
+        let roots = std::iter::once(&own).chain(&self.collections);
+        roots.map(|root| part_of(root, namespace, name).join(part)).collect()
     }
+
+    /// Returns the folders in which a part of a collection may be that was installed as a Python package, such as those of `ansible`.
+    ///
+    /// This starts Python, so it is the last resort.
+    pub(super) fn in_python(&self, namespace: &str, name: &str, part: &str) -> Vec<PathBuf> {
+        let roots = if self.ansible.is_there() { python_path(&self.ansible.playbook_python()) } else { Vec::new() };
+        let collections = roots.iter().map(|root| part_of(root, namespace, name));
+        collections.filter(|folder| folder.is_dir()).map(|folder| folder.join(part)).collect()
+    }
+}
+
+fn part_of(root: &Path, namespace: &str, name: &str) -> PathBuf {
+    // A setting may name the folder `ansible_collections` itself.
+    let all = if root.ends_with(COLLECTIONS) { root.to_path_buf() } else { root.join(COLLECTIONS) };
+    all.join(namespace).join(name)
+}
+
+/// Returns the folders in which a Python finds its packages. Each Python is asked once.
+fn python_path(python: &Path) -> Vec<PathBuf> {
+    static KNOWN: LazyLock<Mutex<HashMap<PathBuf, Vec<PathBuf>>>> = LazyLock::new(Mutex::default);
+    let ask = || {
+        let mut command = Command::new(python);
+        let output = command.args(["-c", "import sys; print(*sys.path, sep='\\n')"]).stdin(Stdio::null()).output();
+        let lines = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
+        lines.lines().map(PathBuf::from).filter(|folder| folder.is_absolute()).collect()
+    };
+    KNOWN.lock().entry(python.to_path_buf()).or_insert_with(ask).clone()
 }
 
 /// Splits the full name of something in a collection: `namespace.collection.name`.
@@ -71,62 +107,46 @@ pub(super) fn in_a_collection(name: &str) -> Option<(&str, &str, &str)> {
 /// Returns the collection that a file belongs to: `namespace.collection`.
 pub(super) fn collection_of(file: &Path) -> Option<String> {
     let parts: Vec<_> = file.components().map(|part| part.as_os_str().to_string_lossy()).collect();
-    let root = parts.iter().rposition(|part| part == "ansible_collections")?;
+    let root = parts.iter().rposition(|part| part == COLLECTIONS)?;
     match parts.get(root + 1..)? {
         [namespace, collection, _, ..] => Some(format!("{namespace}.{collection}")),
         _ => None,
     }
 }
 
-/// The variables that are known while a playbook is read.
-struct Known<'k>(Vec<&'k Entry>);
-
-impl Scope for Known<'_> {
-    fn get(&self, name: &str) -> Option<Variable> {
-        self.0.iter().rev().find(|entry| entry.key == name).map(|entry| Variable::Source(entry.value.clone()))
-    }
-
-    fn names(&self) -> Vec<String> {
-        self.0.iter().map(|entry| entry.key.clone()).collect()
+/// Returns the items of a list, or a single value as a list.
+pub(super) fn items(node: &Node) -> &[Node] {
+    match &node.value {
+        NodeValue::Sequence(items) => items,
+        NodeValue::Null => &[],
+        _ => std::slice::from_ref(node),
     }
 }
 
-impl Reader<'_> {
-    /// Renders the path or name of an import with the variables of its play and the command line.
-    pub(super) fn rendered(&self, node: &Node) -> Result<String, Problem> {
-        self.rendered_words(node)
-    }
+/// Returns the texts of a list, or one text.
+pub(super) fn words(node: &Node) -> Vec<String> {
+    items(node).iter().filter_map(Node::as_str).map(str::to_owned).collect()
+}
 
-    /// Renders a text, or a template that gives a list of words, which are joined with commas.
-    pub(super) fn rendered_words(&self, node: &Node) -> Result<String, Problem> {
-        let text = node.as_str().unwrap_or_default();
-        if !is_template(text) {
-            return Ok(text.to_owned());
-        }
-        let folder = identity(&self.home);
-        let magic = |name: &str, path: &Path| Entry {
-            key: name.to_owned(),
-            key_place: node.place.clone(),
-            value: Node::new(&node.place, NodeValue::String(path.to_string_lossy().into_owned(), ScalarStyle::Quoted)),
-        };
-        let mut own = vec![magic("playbook_dir", &folder)];
-        own.extend(self.role.iter().map(|role| magic("role_path", &role.path)));
-        let of_role = self.role.iter().flat_map(|role| role.defaults.iter().chain(&role.vars));
-        let around = self.around.iter().flat_map(|directives| directives.vars.iter().chain(&directives.params));
-        let known = Known(of_role.chain(&self.vars).chain(around).chain(&self.search.extra).chain(&own).collect());
-        match Templates::new().value(node, &known)? {
-            serde_json::Value::String(text) => Ok(text),
-            serde_json::Value::Array(words) if words.iter().all(serde_json::Value::is_string) => {
-                Ok(words.iter().filter_map(serde_json::Value::as_str).collect::<Vec<_>>().join(","))
-            }
-            other => Err(Problem::new(&node.place, format!("expected a path or a name, found {other}"))),
-        }
-    }
+/// Returns a path with the user's home in place of a leading `~`.
+pub(super) fn from_home(name: &str) -> PathBuf {
+    let below = name.strip_prefix("~/").and_then(|rest| Some(Path::new(&env::var_os("HOME")?).join(rest)));
+    below.unwrap_or_else(|| PathBuf::from(name))
+}
+
+/// Returns the paths that an item of `vars_files` can mean, in the order in which they are tried. `named` is the item.
+#[doc(hidden)]
+#[must_use]
+pub fn paths_of_vars_file(name: &str, named: &Node) -> Vec<PathBuf> {
+    let folder = named.place.source.name.parent().unwrap_or(Path::new(""));
+    let name = from_home(name);
+    let in_vars = (name.is_relative() && !name.starts_with("vars")).then(|| folder.join("vars").join(&name));
+    in_vars.into_iter().chain([folder.join(name)]).collect()
 }
 
 /// Returns the file of that name in a folder, which may leave out its ending.
 pub(super) fn file_in(folder: &Path, name: &str) -> Option<PathBuf> {
-    looks::at(&folder.join(name), |whole| {
+    looks::at(&folder.join(from_home(name)), |whole| {
         if whole.is_file() {
             return Some(whole.to_path_buf());
         }
