@@ -7,6 +7,8 @@ mod as_in_ansible;
 mod completion;
 #[path = "cli/due.rs"]
 mod due;
+#[path = "cli/host_kinds.rs"]
+mod host_kinds;
 #[path = "cli/inventories.rs"]
 mod inventories;
 #[path = "cli/jobs.rs"]

@@ -13,8 +13,8 @@ use crate::inventory::truth;
 use crate::remote::{Attributes, Change, Ran, RemoteError, RemotePath, RunOptions, Stat};
 
 use crate::writing::attributes::{Sort, Wanted, describe, settle};
-use crate::writing::labels;
 use crate::writing::results::{registered, worded};
+use crate::writing::{labels, replacing};
 use crate::{Call, Failure};
 
 /// Ansible's limit for the contents of a diff (`MAX_FILE_SIZE_FOR_DIFF`, config/base.yml of ansible-core 2.21, bytes).
@@ -372,7 +372,11 @@ async fn place(
         result.insert("backup_file".to_owned(), Value::from(kept.as_str()));
     }
     let labels = order.wanted.labels.for_new_contents(call, &order.dest, there.is_some()).await?;
-    let placed = match order.content.put(change, &order.dest, attributes).await {
+    let put = match there {
+        Some(_) => put_over(call, change, order, attributes).await,
+        None => order.content.put(change, &order.dest, attributes).await,
+    };
+    let placed = match put {
         Err(failure) if there.is_some() && may_overwrite(call, &failure).await? => {
             overwrite(call, change, order, attributes).await?;
             None
@@ -385,6 +389,24 @@ async fn place(
     };
     labels.settle(call, &[order.dest.to_string()], &mut Vec::new()).await?;
     Ok(placed)
+}
+
+/// Replaces a file that exists; returns what is there then, if that is known.
+async fn put_over(
+    call: &Call<'_>,
+    change: &Change,
+    order: &Delivery<'_>,
+    attributes: &Attributes,
+) -> Result<Option<Stat>, Failure> {
+    if !replacing::has_acl(call, &order.dest).await? {
+        match order.content.put(change, &order.dest, attributes).await {
+            Err(failure) if replacing::is_of_other_owner(&failure) => {}
+            put => return put,
+        }
+    }
+    let draft = replacing::draft_beside(&order.dest);
+    order.content.put(change, &draft, &Attributes { mode: Some(0o600), ..Attributes::default() }).await?;
+    replacing::replace(change, &draft, &order.dest, attributes).await.map(|()| None)
 }
 
 /// Whether a file that could not be replaced is to be written in place.

@@ -9,4 +9,5 @@ pub(crate) mod encrypted;
 pub mod host_paths;
 pub(crate) mod labels;
 pub(crate) mod local;
+mod replacing;
 pub(crate) mod results;

@@ -196,6 +196,35 @@ async fn a_file_that_cannot_be_replaced_is_overwritten_only_if_the_task_allows_i
     assert_eq!((bench.read("x").as_str(), bench.mode("x")), ("new", 0o600));
 }
 
+#[tokio::test]
+async fn a_file_keeps_its_acl() {
+    const NAME: &str = "system.posix_acl_access";
+    // Version 2; the owner and the user 1234 may read and write, and nobody else (linux/posix_acl_xattr.h).
+    let entries = [(1_u16, 6_u16, u32::MAX), (2, 6, 1234), (4, 0, u32::MAX), (16, 6, u32::MAX), (32, 0, u32::MAX)];
+    let entries = entries
+        .iter()
+        .flat_map(|(tag, rights, id)| [&tag.to_le_bytes()[..], &rights.to_le_bytes(), &id.to_le_bytes()].concat());
+    let acl: Vec<u8> = 2_u32.to_le_bytes().into_iter().chain(entries).collect();
+    let mut bench = Bench::new();
+    let path = bench.file("x", "old");
+    rustix::fs::setxattr(&path, NAME, &acl, rustix::fs::XattrFlags::empty()).unwrap();
+    bench.converges(&ROW, "{content: new, dest: $D/x, owner: '1235'}").await;
+    let mut kept = [0; 64];
+    let size = rustix::fs::getxattr(&path, NAME, &mut kept[..]).unwrap();
+    assert_eq!((&kept[..size], bench.read("x").as_str()), (&acl[..], "new"));
+    assert_eq!(bench.path("").read_dir().unwrap().count(), 1);
+}
+
+#[tokio::test]
+async fn a_user_replaces_the_file_of_another_owner() {
+    let bench = Bench::new();
+    std::os::unix::fs::chown(bench.file("x", "old"), Some(1234), None).unwrap();
+    bench.program("chown", "#!/bin/sh\necho 'chown: changing ownership: Operation not permitted' >&2; exit 1\n");
+    bench.fails(&ROW, "{content: new, dest: $D/x, owner: '1234'}").await;
+    let done = bench.ok(&ROW, "{content: new, dest: $D/x}").await;
+    assert_eq!((bench.read("x").as_str(), &done.result["uid"]), ("new", &json!(0)));
+}
+
 #[test]
 fn local_files_are_checked_before_the_run() {
     let bench = Bench::new();
