@@ -13,7 +13,6 @@ files:
       vars:
         ansible_python_interpreter: /usr/bin/python3
         ansible_unused: "{{ nobody_defines_it }}"
-        ansible_become_password: "{{ nobody_defines_it }}"
       tasks:
         - {which_python: , register: plain}
         - {which_python: , register: own, vars: {ansible_python_interpreter: /usr/bin/env MARKED=own python3}}
