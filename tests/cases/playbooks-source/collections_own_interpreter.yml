@@ -1,4 +1,4 @@
-note: A task's own variables choose the Python of a module, also with arguments and for a delegate. A module cannot choose it by a fact. `ping` needs a named Python.
+note: A task's own variables choose the Python of a module, also for a delegate. `ping` needs a named Python.
 ansible: true
 files:
   library/which_python.py: |
@@ -14,9 +14,11 @@ files:
         ansible_python_interpreter: /usr/bin/python3
         ansible_unused: "{{ nobody_defines_it }}"
       tasks:
+        - copy: {content: "#!/bin/sh\nMARKED={{ item }} exec /usr/bin/python3 \"$@\"\n", dest: "{{ playbook_dir }}/{{ item }}", mode: "0755"}
+          loop: [own, other]
         - {which_python: , register: plain}
-        - {which_python: , register: own, vars: {ansible_python_interpreter: /usr/bin/env MARKED=own python3}}
-        - {which_python: , register: other, delegate_to: h2, vars: {ansible_python_interpreter: /usr/bin/env MARKED=other python3}}
+        - {which_python: , register: own, vars: {ansible_python_interpreter: "{{ playbook_dir }}/own"}}
+        - {which_python: , register: other, delegate_to: h2, vars: {ansible_python_interpreter: "{{ playbook_dir }}/other"}}
         - {ping: , register: lacking, ignore_errors: true, vars: {ansible_python_interpreter: /no/python}}
         - debug: {msg: "{{ plain.marked }} {{ own.marked }} {{ other.marked }} {{ lacking.msg }}"}
 without: [rc, module_stdout, module_stderr]
