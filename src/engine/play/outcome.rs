@@ -180,7 +180,8 @@ impl TaskResult {
     /// Marks the task as failed.
     pub(super) fn fail(&mut self, fault: Fault) {
         self.result.insert("failed".to_owned(), Value::from(true));
-        self.add_unshown(EXCEPTION, Value::from(NO_TRACEBACK));
+        let exception = self.result.get(EXCEPTION).cloned();
+        self.add_unshown(EXCEPTION, exception.unwrap_or_else(|| Value::from(NO_TRACEBACK)));
         self.status = Status::Failed;
         self.fault = Some(fault);
     }

@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 use crate::ansible::{Answer, Trouble, masked};
 use crate::events::{Diff, Fault, Kind};
 use crate::inventory::{MASK, Vault};
-use crate::transport::BoxFuture;
+use crate::transport::{BoxFuture, Target};
 
 use crate::contract::row::Row;
 use crate::{Call, Failure, Module, Outcome, Stops};
@@ -62,6 +62,11 @@ impl Module for Foreign {
             let action = found.ok().flatten().is_some_and(|found| found.action);
             call.fleet.may_stop(&Stops::Unknown).await?;
             let mut data = interpreter::variables(&call)?;
+            if !data.contains_key(interpreter::NAMED) && call.probe.host().place() == Target::HERE {
+                // A `localhost` that is not in the inventory has the variable without a definition.
+                let own = call.fleet.var(call.probe.name(), interpreter::NAMED);
+                data.extend(own.map(|value| (interpreter::NAMED.to_owned(), value)));
+            }
             let wanted = Wanted::of(&data, ansible);
             let python = match wanted.on(call.fleet, &call.probe, call.module).await {
                 // An action plugin may run no module on the host.
@@ -93,10 +98,13 @@ impl Module for Foreign {
             let (mut result, warnings) = result(&call, answer)?;
             if !action {
                 remove_restricted(&mut result);
-                wanted.report(&call, &python, &mut result);
             }
             warn(&call, &result, warnings)?;
-            outcome(&call, result)
+            let mut outcome = outcome(&call, result)?;
+            if !action {
+                wanted.report(&call, &python, &mut outcome.result);
+            }
+            Ok(outcome)
         })
     }
 }

@@ -109,7 +109,8 @@ pub struct GivenPaths(Vec<Respelled>);
 /// When the host does not answer.
 #[doc(hidden)]
 pub async fn settle(row: &Row, args: &mut Map<String, Value>, probe: &Probe) -> Result<GivenPaths, Failure> {
-    if row.place != RunsOn::Host || row.works_on_a_quorum_system() {
+    // The paths of `synchronize` are on two machines, and rsync resolves them.
+    if row.place != RunsOn::Host || row.works_on_a_quorum_system() || row.name == "synchronize" {
         return Ok(GivenPaths::default());
     }
     let mut odd = odd_paths(row, args);
