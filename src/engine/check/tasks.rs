@@ -69,7 +69,9 @@ pub(super) fn problems(rule: &Rule<'_>) -> Findings {
         if site.chain.iter().any(|directives| !directives.notify.is_empty())
             && let Some(known) = handlers.get(site.play).and_then(|known| known.as_ref())
         {
-            let fails = |site: &Site<'_>, _: &Trial<'_>| surely_changes(rule.run, site.task);
+            let fails = |site: &Site<'_>, _: &Trial<'_>| {
+                rule.run.options.error_on_missing_handler && surely_changes(rule.run, site.task)
+            };
             let fault = Fault { caught_by: CaughtBy::Rescue, fails: &fails, ..Fault::OF_TASK };
             let weigh = || Some(rule.weigh([task], fault)).filter(|weight| *weight == Weight::Refusal);
             found.weighed(unknown_handlers(known, &site.chain), || weigh().unwrap_or(Weight::Caution));
