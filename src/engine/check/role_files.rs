@@ -9,16 +9,17 @@ use crate::modules::script::first_word;
 use crate::modules::{NamedBy, RoleFile, Row};
 use crate::playbook::Role;
 
-/// Returns the role's file of that name, if it has one.
+/// Returns the file of that name in the role, or else in one of the roles that include it or depend on it.
 fn find(role: &Role, folder: &str, name: &str) -> Option<PathBuf> {
     if name.is_empty() || Path::new(name).is_absolute() || name.starts_with('~') {
         return None;
     }
-    let folders =
-        [role.path.join(folder), role.path.join("tasks").join(folder), role.path.join("tasks"), role.path.clone()];
+    let roles = std::iter::once(role).chain(role.parents.iter().map(AsRef::as_ref));
+    let of_roles = roles.flat_map(|role| [role.path.join(folder), role.path.clone()]);
+    let mut folders = of_roles.chain([role.path.join("tasks").join(folder), role.path.join("tasks")]);
     // A slash at the end means the contents of a folder.
     let slash = if name.ends_with('/') { "/" } else { "" };
-    let found = folders.iter().map(|folder| folder.join(name)).find(|path| looks::at(path, Path::exists))?;
+    let found = folders.find_map(|folder| Some(folder.join(name)).filter(|path| looks::at(path, Path::exists)))?;
     let found = looks::at(&found, |found| std::path::absolute(found).unwrap_or_else(|_| found.to_path_buf()));
     Some(PathBuf::from(format!("{}{slash}", found.to_string_lossy().trim_end_matches('/'))))
 }

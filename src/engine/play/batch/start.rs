@@ -83,9 +83,9 @@ impl<'b> Batch<'b> {
         let mut sharers = None;
         if about.once {
             targets.truncate(1);
-            // A host that continues alone runs the task for the hosts that come later, too.
-            let is_alone = !self.engine.members.alone().is_empty();
-            sharers = Some(if is_alone { hosts.lists.batch.to_vec() } else { group.hosts.clone() });
+            // The other hosts of the batch get the result too, although they may come later or not include this file.
+            let shares = |host: &&String| group.hosts.contains(host) || self.engine.hosts.of(host).is_active();
+            sharers = Some(self.slots.iter().filter(shares).cloned().collect::<Vec<_>>());
         }
         prepared.sharers = sharers.as_deref();
         self.track(&group, &prepared, &targets, section)?;

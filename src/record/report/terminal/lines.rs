@@ -20,6 +20,8 @@ pub(super) struct Lines {
     itemised: HashSet<String>,
     /// The current play's hosts: a batch of all of them needs no line.
     play_hosts: Vec<String>,
+    /// The places of the tasks that show their results and have not ended. With a free strategy, other tasks start meanwhile.
+    showing: Vec<String>,
     /// Whether hosts on which nothing changed are left out.
     hides_ok: bool,
     /// Whether hosts that skip a task are left out.
@@ -50,6 +52,7 @@ impl Lines {
             shows_result: false,
             itemised: HashSet::new(),
             play_hosts: Vec::new(),
+            showing: Vec::new(),
             hides_ok: false,
             hides_skipped: false,
             title: String::new(),
@@ -66,8 +69,9 @@ impl Lines {
         self.state.fold(event);
         match &event.kind {
             Kind::PlayStarted { hosts, .. } => self.play_hosts.clone_from(hosts),
-            Kind::TaskStarted { module, .. } | Kind::TaskGoesOn { module, .. } => {
+            Kind::TaskStarted { module, place, .. } | Kind::TaskGoesOn { module, place, .. } => {
                 self.shows_result = matches!(module.as_str(), "debug" | "assert");
+                self.showing.extend(self.shows_result.then(|| place.clone()));
                 self.itemised.clear();
             }
             Kind::ItemEnded { host, .. } => {
@@ -76,6 +80,11 @@ impl Lines {
             _ => {}
         }
         let text = self.text(&event.kind);
+        if let Kind::TaskEnded { place, .. } = &event.kind
+            && let Some(at) = self.showing.iter().position(|own| own == place)
+        {
+            self.showing.remove(at);
+        }
         match &event.kind {
             Kind::TaskStarted { .. } | Kind::TaskGoesOn { .. } if self.hides_ok || self.hides_skipped => {
                 self.title = text;
@@ -237,7 +246,9 @@ impl Lines {
     fn went_well(&self, ended: &Ended<'_>) -> String {
         let (tone, word) = if ended.changed { (Tone::Changed, "changed") } else { (Tone::Ok, "ok") };
         let mut text = format!("{word}: [{}]{}", ended.host, item(ended.item));
-        let is_wanted = ended.result.get(VERBOSE_ALWAYS).and_then(Value::as_bool).unwrap_or(self.shows_result);
+        // An item does not say which task it belongs to.
+        let shows = self.shows_result || self.showing.iter().any(|place| place == ended.place || ended.item.is_some());
+        let is_wanted = ended.result.get(VERBOSE_ALWAYS).and_then(Value::as_bool).unwrap_or(shows);
         if self.look.verbosity > 0 || is_wanted {
             let result = value::of_result(&without_item(ended), false);
             if !result.is_empty() {

@@ -161,6 +161,12 @@ fn debug_shows_its_message_and_others_do_with_v() {
 }
 
 #[test]
+fn debug_shows_its_message_after_another_host_has_started_another_task() {
+    let text = printed(vec![task("debug"), task("ping"), ended("n1", Status::Ok, false, json!({"msg": "hello"}))]);
+    assert!(text.contains("msg: hello"), "{text}");
+}
+
+#[test]
 fn existing_text_of_a_line_is_not_repeated() {
     let mut delegated = ended("n1", Status::Ok, true, json!({}));
     if let Kind::TaskEnded { delegated_to, .. } = &mut delegated {
