@@ -35,6 +35,8 @@ mod settings;
 mod signals;
 #[path = "cli/unanswered.rs"]
 mod unanswered;
+#[path = "cli/values.rs"]
+mod values;
 #[path = "cli/vault.rs"]
 mod vault;
 

@@ -4,6 +4,7 @@
 mod found;
 mod inventories;
 mod known;
+mod repeated_keys;
 #[cfg(test)]
 mod tests;
 mod values;
@@ -39,6 +40,9 @@ pub(super) fn apply(connection: &mut Connection) -> Result<(), Exit> {
     let mut settings = found::all()?;
     found::add(&mut settings, of_options(connection));
     let remarks = apply_all(&settings, connection).map_err(|(setting, why)| setting.wrong(&why))?;
+    let file = found::file().and_then(|file| std::path::absolute(file).ok());
+    connection.defaults.variables.extend(file.map(|file| ("ansible_config_file", file.display().to_string())));
+    repeated_keys::apply(&settings, connection.defaults.is_strict);
     remarks.iter().for_each(|remark| console::say(&escaped_line(remark)));
     if let Some(colour) = connection.defaults.colour {
         Style::choose(colour);
@@ -126,7 +130,9 @@ pub(super) struct Offline {
 /// When the file cannot be read, or has a wrong value for inventories or vaults.
 pub(super) fn offline() -> Result<Offline, Exit> {
     let mut found = Offline::default();
-    for setting in found::all()? {
+    let settings = found::all()?;
+    repeated_keys::apply(&settings, false);
+    for setting in settings {
         inventories::take(&setting, &mut found.inventories).map_err(|why| setting.wrong(&why))?;
         for_vault(&setting, &mut found.vault);
     }
@@ -136,7 +142,8 @@ pub(super) fn offline() -> Result<Offline, Exit> {
 
 /// Applies a setting; returns whether it is obeyed.
 fn take(setting: &Setting, connection: &mut Connection) -> Result<bool, String> {
-    Ok(for_vault(setting, &mut connection.vault.settings)
+    Ok(setting.name == repeated_keys::NAME
+        || for_vault(setting, &mut connection.vault.settings)
         || inventories::take(setting, &mut connection.inventories)?
         || for_logins(setting, connection)?
         || for_plays(setting, &mut connection.defaults)?

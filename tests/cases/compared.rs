@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use quorate::ansible::Ansible;
 use quorate::engine::{Gathering, Interrupt, Means, Operator, Options, Run, Tags, extra_vars};
 use quorate::events::{Emitter, Event, Fault, Kind, Sink, SinkError, State, Status};
-use quorate::inventory::{Inventory, Problem, Source};
+use quorate::inventory::{DEFAULT_ID, Inventory, Problem, Source, Vault, VaultKey, VaultKeys};
 use quorate::modules::{find, vocabulary};
 use quorate::playbook::Parser;
 use quorate::transport::Connector;
@@ -49,6 +49,10 @@ fn options(dir: &Path, args: &[&str]) -> Result<Options, Vec<Problem>> {
             "--force-handlers" => options.force_handlers = true,
             "--check" => options.check = true,
             "--diff" => options.diff = true,
+            "--vault-password-file" => {
+                let key = VaultKey::new(DEFAULT_ID, std::fs::read(dir.join(args.next().unwrap())).unwrap());
+                options.vault = Vault::new(|| VaultKeys { keys: key.into_iter().collect(), ..VaultKeys::default() });
+            }
             "-vv" => options.verbosity = 2,
             other => panic!("{other}"),
         }

@@ -135,7 +135,7 @@ pub(super) fn add(settings: &mut Vec<Setting>, more: Vec<Setting>) {
 }
 
 /// Returns the first existing file, in Ansible's search order (ansible-core 2.21, `config/manager.py`).
-fn file() -> Option<PathBuf> {
+pub(super) fn file() -> Option<PathBuf> {
     let named = std::env::var_os("ANSIBLE_CONFIG").filter(|name| !name.is_empty()).map(|name| {
         let path = name.to_str().map_or_else(|| PathBuf::from(&name), |text| values::path(Path::new(""), text));
         if path.is_dir() { path.join("ansible.cfg") } else { path }

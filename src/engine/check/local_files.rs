@@ -54,7 +54,8 @@ impl TaskFiles<'_> {
         let mut used: Option<Vec<Used>> = None;
         let without_host = self.planned.hosts.is_empty().then(|| before.scope(""));
         for scope in before.scopes().chain(without_host) {
-            let scope = HostScope { chain: self.site.chain.get(1..).unwrap_or_default(), ..scope };
+            let scope =
+                HostScope { chain: self.site.chain.get(1..).unwrap_or_default(), task: Some(self.site.task), ..scope };
             // Most hosts share the variables that the arguments use.
             if used.as_ref().is_some_and(|used| used.iter().all(|one| one.is_same_in(&scope))) {
                 continue;
@@ -182,6 +183,10 @@ impl Scope for Watched<'_> {
 
     fn ansible(&self) -> Option<&Ansible> {
         self.scope.ansible()
+    }
+
+    fn outer(&self) -> Option<&dyn Scope> {
+        Some(self.scope)
     }
 
     fn of_host(&self, name: &str) -> Option<Variables> {

@@ -223,8 +223,10 @@ impl Defined {
             play.each_task(&mut |task| elsewhere.extend(task.loop_control.index_var.clone()));
         }
         elsewhere.extend(["ansible_loop", "ansible_loop_var", "ansible_index_var"].map(str::to_owned));
-        let is_open = lacks || run.playbook.plays.iter().any(Play::is_open);
-        Self { known, set_later, elsewhere, gathers: gathers(&run.playbook), is_open }
+        let is_cached = run.options.fact_cache.is_some();
+        let is_open = lacks || is_cached || run.playbook.plays.iter().any(Play::is_open);
+        let gathers = gathers(&run.playbook).into_iter().map(|gathers| gathers || is_cached).collect();
+        Self { known, set_later, elsewhere, gathers, is_open }
     }
 
     /// Finds the facts in a text that are not gathered where it is used.
@@ -245,7 +247,7 @@ fn template_file(run: &Run, task: &Task, around: &Use) -> Option<Use> {
     let source = run.templates.vault().source(std::sync::Arc::clone(&place.source)).ok()?;
     let place = Place::new(&source, 0, source.text.len());
     let mut locals = around.locals.clone();
-    locals.extend(modules::template::OWN.map(ToOwned::to_owned));
+    locals.extend(crate::playbook::template::About::NAMES.map(ToOwned::to_owned));
     Some(Use { text: place.source.text.clone(), place, locals, ..around.clone() })
 }
 
@@ -319,6 +321,12 @@ impl<'w> Walk<'w> {
         };
         if let Some(at) = open.iter().position(|known| known == name) {
             let mut circle: Vec<&str> = open.iter().skip(at).map(String::as_str).collect();
+            // One part of a list or a mapping may use another.
+            let has_parts =
+                |name: &&str| matches!(scope.get(name), Some(Variable::Source(node)) if node.as_str().is_none());
+            if circle.iter().any(has_parts) {
+                return;
+            }
             circle.push(name);
             let message = format!("variables that need each other: {}", circle.join(" → "));
             return self.report(Problem::new(&node.place, message).related(&one.place, "used here"));

@@ -56,12 +56,14 @@ pub(super) struct Sites<'r> {
 
 impl<'r> Sites<'r> {
     pub(super) fn of(run: &'r Run, plays: &'r [BeforePlay<'r>]) -> Self {
+        // Cached facts are there from the start, and `set_fact` may have cached any name.
+        let cached = run.options.fact_cache.as_ref().map(|_| 0);
         let sites = Self {
             all: Vec::new(),
             numbers: HashMap::new(),
             set_from: HashMap::new(),
-            open_from: None,
-            facts_from: None,
+            open_from: cached,
+            facts_from: cached,
         };
         let start_at = run.options.start_at.as_deref();
         let mut walk = Walk { run, sites, start_at, has_ended: false, stopped: Stopped::default() };

@@ -158,7 +158,7 @@ impl Fleet for PlayFleet<'_> {
         let scope = self.scope(host);
         match scope.get(name)? {
             Variable::Data(value) => Some(value),
-            Variable::Ready(ready) => Some(ready.to_data()),
+            Variable::Ready(ready) => Some(self.engine.run.templates.to_data(&ready, &scope)),
             Variable::Source(node) => self.engine.run.templates.value(&node, &scope).ok(),
         }
     }

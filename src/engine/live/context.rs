@@ -77,7 +77,7 @@ impl<'r> Engine<'r> {
         };
         Self {
             run,
-            store: Store::default(),
+            store: Store::of(run),
             hosts: HostStates::default(),
             connections: Connections::new(means.connector, means.login_password, means.become_password, patience),
             emitter: means.emitter,

@@ -40,7 +40,7 @@ pub(super) fn grow(engine: &Engine<'_>, results: &[(String, TaskResult)], place:
         return Ok(());
     }
     add_world(engine.run, &more).map_err(|problem| input(problem.to_string()))?;
-    engine.store.forget_hostvars();
+    engine.store.next_version();
     Ok(())
 }
 

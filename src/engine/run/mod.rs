@@ -1,6 +1,7 @@
 //! What a run is, and what its tasks see: options, variables, and reasons to halt.
 
 pub(crate) mod extra_vars;
+mod fact_cache;
 pub(crate) mod halt;
 pub(crate) mod interrupt;
 pub(crate) mod nodes;

@@ -1,18 +1,20 @@
 //! The variables that a task sees on a host, in Ansible's order of precedence.
 
+use std::borrow::Cow;
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
+use indexmap::IndexSet;
 use serde_json::{Map, Value};
 
 use crate::ansible::{Ansible, Variables};
 use crate::events::{Fault, fingerprint};
-use crate::inventory::{Entry, Node, NodeValue, UnknownNames, Vars, looks};
+use crate::inventory::{Entry, Node, NodeValue, Place, Source, UnknownNames, Vars, looks, merge};
 use crate::modules::Failure;
-use crate::playbook::{Directives, EngineValue, Play, Role, Scope, Variable, unrendered};
+use crate::playbook::{Directives, EngineValue, Play, Role, Scope, Task, Variable, unrendered};
 
-use super::nodes::Pick;
+use super::nodes::{Pick, data};
 use super::prepared::{Planned, Run};
 use super::round::Turn;
 use super::store::{FACTS, Store};
@@ -72,6 +74,8 @@ pub(crate) struct HostScope<'a> {
     pub(crate) play: Option<PlayScope<'a>>,
     /// The directives of the blocks, outermost first, then those of the task.
     pub(crate) chain: &'a [&'a Directives],
+    /// The task, for its file and its module.
+    pub(crate) task: Option<&'a Task>,
     pub(crate) local: Map<String, Value>,
     /// Whether `hostvars` is available; it is not in the variables that it is made of.
     pub(crate) with_hostvars: bool,
@@ -118,6 +122,40 @@ const PLAYBOOK_PYTHON: &str = "ansible_playbook_python";
 /// The Python of a host. That of a `localhost` that is not in the inventory is [`PLAYBOOK_PYTHON`].
 const INTERPRETER: &str = "ansible_python_interpreter";
 
+/// The variables of the host that a task is delegated to.
+const DELEGATED: &str = "ansible_delegated_vars";
+
+/// Where variables are defined, but for the magic ones.
+#[derive(Clone, Copy)]
+enum Level {
+    Extra,
+    Parameters,
+    Set,
+    Included,
+    Task,
+    RoleVariables,
+    Play,
+    Facts,
+    Inventory,
+    RoleDefaults,
+    Settings,
+}
+
+/// All levels, highest precedence first.
+const LEVELS: [Level; 11] = [
+    Level::Extra,
+    Level::Parameters,
+    Level::Set,
+    Level::Included,
+    Level::Task,
+    Level::RoleVariables,
+    Level::Play,
+    Level::Facts,
+    Level::Inventory,
+    Level::RoleDefaults,
+    Level::Settings,
+];
+
 /// Whether a variable is one of Ansible's magic variables. They do not configure connections, and some list all hosts of the play.
 pub(super) fn is_magic(name: &str) -> bool {
     MAGIC.contains(&name)
@@ -133,6 +171,9 @@ pub(crate) static BUILT_IN: LazyLock<HashSet<&str>> = LazyLock::new(|| {
         "ansible_host",
         PLAYBOOK_PYTHON,
         INTERPRETER,
+        DELEGATED,
+        "ansible_search_path",
+        "ansible_config_file",
         "omit",
         "_task",
         "role_name",
@@ -156,6 +197,7 @@ impl<'a> HostScope<'a> {
             host,
             play: None,
             chain: &[],
+            task: None,
             local,
             with_hostvars: true,
             with_facts: true,
@@ -172,6 +214,8 @@ impl<'a> HostScope<'a> {
         let options = &self.run.options;
         Some(match name {
             "inventory_hostname" => Value::from(self.host),
+            "inventory_hostname_short" if self.host.parse::<std::net::IpAddr>().is_ok() => Value::from(self.host),
+            "ansible_search_path" => self.folders().iter().map(|folder| folder.to_string_lossy()).collect(),
             "inventory_hostname_short" => Value::from(self.host.split('.').next().unwrap_or_default()),
             "inventory_dir" => {
                 let dir = self.run.inventory().inventory_dir(self.host);
@@ -218,27 +262,73 @@ impl<'a> HostScope<'a> {
         })
     }
 
-    /// Returns the variables of every host outside plays: those of the inventory, those learned during the run, and `-e`. A variable that cannot be
-    /// rendered is left out, so that a template that uses it fails with its name.
-    fn hostvars(&self) -> EngineValue {
-        let hosts = self.run.inventory().host_names().chain((!self.run.known(self.host)).then_some(self.host));
-        EngineValue::of_entries(
-            hosts.map(|host| (host.to_owned(), self.store.hostvars(host, || self.hostvars_of(host)))),
-        )
+    /// Returns the definition of a variable that takes precedence. With `hash_behaviour = merge`, a mapping is merged with those below it.
+    fn defined(&self, name: &str) -> Option<Variable> {
+        if !self.run.options.merges_hashes {
+            return LEVELS.into_iter().find_map(|level| self.definitions(level, name, 1).pop());
+        }
+        let mut all = LEVELS.into_iter().flat_map(|level| self.definitions(level, name, usize::MAX));
+        let highest = all.next()?;
+        let mappings: Vec<Node> = std::iter::once(highest.clone()).chain(all).map_while(mapping).collect();
+        let merged =
+            (mappings.len() > 1).then_some(mappings).into_iter().flatten().rev().reduce(|mut lower, higher| {
+                merge(&mut lower, higher);
+                lower
+            });
+        Some(merged.map_or(highest, Variable::Source))
     }
 
-    fn hostvars_of(&self, host: &str) -> EngineValue {
-        let scope = HostScope { with_hostvars: false, ..HostScope::new(self.run, self.store, host) };
-        let entries = scope.names().into_iter().filter_map(|name| scope.engine_value(&name).map(|value| (name, value)));
-        EngineValue::of_entries(entries)
+    /// Returns up to `most` definitions of a variable at one level, highest precedence first.
+    fn definitions(&self, level: Level, name: &str, most: usize) -> Vec<Variable> {
+        let written =
+            |nodes: &mut dyn Iterator<Item = &Node>| nodes.take(most).map(|node| self.written(node)).collect();
+        let (options, inner_first) = (&self.run.options, self.chain.iter().rev());
+        match level {
+            Level::Extra => written(&mut named(&options.extra, name)),
+            Level::Parameters => written(&mut inner_first.flat_map(|directives| named(&directives.params, name))),
+            Level::Set => Vec::from_iter(self.store.set_value(self.host, name).map(Variable::Data)),
+            Level::Included => Vec::from_iter(self.store.included(self.host, name).map(Variable::Source)),
+            // The `vars` of a task replace those of its blocks, whatever `hash_behaviour` is.
+            Level::Task => written(&mut inner_first.flat_map(|directives| named(&directives.vars, name)).take(1)),
+            Level::RoleVariables => written(&mut self.of_roles(name, |role| &role.vars, |role| &role.exported)),
+            Level::Play => {
+                let own = self.play.iter().flat_map(|play| named(play.vars, name));
+                written(&mut self.files().rev().filter_map(|vars| vars.get(name)).chain(own))
+            }
+            Level::Facts => {
+                let is_variable = self.with_facts && (options.injects_facts || matches!(name, FACTS | "ansible_local"));
+                Vec::from_iter(self.store.fact(self.host, name).filter(|_| is_variable).map(Variable::Ready))
+            }
+            Level::Inventory => Vec::from_iter(self.of_inventory(name)),
+            Level::RoleDefaults => written(&mut self.of_roles(name, |role| &role.defaults, |role| &role.defaults)),
+            Level::Settings => written(&mut named(&options.settings, name)),
+        }
     }
 
-    fn engine_value(&self, name: &str) -> Option<EngineValue> {
-        Some(match self.get(name)? {
-            Variable::Data(value) => EngineValue::of(&value),
-            Variable::Ready(value) => value,
-            Variable::Source(node) => EngineValue::of(&self.run.templates.value(&node, self).ok()?),
-        })
+    /// Returns a variable from the inventory.
+    fn of_inventory(&self, name: &str) -> Option<Variable> {
+        let inventory = self.run.inventory();
+        if name == INTERPRETER
+            && inventory.is_implicit(self.host)
+            && !inventory.own_host_vars(self.host, true).contains_key(name)
+        {
+            return self.magic(PLAYBOOK_PYTHON).map(Variable::Data);
+        }
+        self.inventory_vars()?.get(name).map(|node| self.written(node))
+    }
+
+    /// Returns the variables from the inventory. `hostvars` has those of `localhost` even if neither the inventory nor a play names it.
+    fn inventory_vars(&self) -> Option<Cow<'a, Vars>> {
+        let inventory = self.run.inventory();
+        let of_this_machine =
+            || (!self.with_hostvars && inventory.is_implicit(self.host)).then(|| inventory.host_vars(self.host));
+        self.run.vars_of(self.host).map(Cow::Borrowed).or_else(|| of_this_machine().map(Cow::Owned))
+    }
+
+    /// Returns the variables of a host outside plays: those of the inventory, those learned during the run, and `-e`.
+    fn outside_plays<'h>(&'h self, host: &str) -> Option<HostScope<'h>> {
+        let host = self.run.inventory().name_of(host).or((host == self.host).then_some(self.host))?;
+        Some(HostScope { with_hostvars: false, ..HostScope::new(self.run, self.store, host) })
     }
 
     /// Returns the names of the variables for which `is_wanted` holds, sorted.
@@ -261,7 +351,8 @@ impl<'a> HostScope<'a> {
             names.extend(keys(play.vars));
             play.turn.iter().flat_map(|turn| turn.names()).for_each(|name| names.push(name));
         }
-        names.extend(self.run.vars_of(self.host).into_iter().flat_map(|vars| vars.keys().map(String::as_str)));
+        let of_inventory = self.inventory_vars();
+        names.extend(of_inventory.iter().flat_map(|vars| vars.keys().map(String::as_str)));
         names.extend(self.run.options.managed.is_some().then_some(MANAGED));
         names.retain(|name| is_wanted(name));
         names.sort_unstable();
@@ -274,12 +365,16 @@ impl<'a> HostScope<'a> {
         self.chain.iter().rev().find_map(|directives| directives.role.as_ref())
     }
 
-    /// Returns a variable of the task's own role, or else of the roles of the play, the last of which takes precedence.
-    fn of_roles(&self, name: &str, own: fn(&Role) -> &[Entry], shared: fn(&Role) -> &[Entry]) -> Option<&Node> {
+    /// Returns the definitions of a variable in the task's own role, and then in the roles of the play, the last of which takes precedence.
+    fn of_roles(
+        &self,
+        name: &str,
+        own: fn(&Role) -> &[Entry],
+        shared: fn(&Role) -> &[Entry],
+    ) -> impl Iterator<Item = &Node> {
         let of_play = self.play.iter().flat_map(|play| play.lists.roles.iter().rev());
-        self.role()
-            .and_then(|role| last(own(role), name))
-            .or_else(|| of_play.clone().find_map(|role| last(shared(role), name)))
+        let lists = self.role().map(|role| own(role)).into_iter().chain(of_play.map(move |role| shared(role)));
+        lists.flat_map(move |entries| named(entries, name))
     }
 
     /// Returns the variables of the host's `vars_files`, in order.
@@ -318,13 +413,18 @@ impl<'a> HostScope<'a> {
         Some(Value::from(names))
     }
 
-    fn in_chain(&self, name: &str) -> Option<&Node> {
-        self.chain.iter().rev().find_map(|directives| last(&directives.vars, name))
-    }
-
     /// Renders a value of a task, which fails if that is not possible.
     pub(crate) fn render(&self, node: &Node) -> Result<Value, Failure> {
         let value = self.run.templates.value(node, self);
+        value.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))
+    }
+
+    /// Renders the arguments of the task. A date with a time stays as templates print it if the module keeps it, or writes it to a file.
+    pub(crate) fn render_arguments(&self, node: &Node) -> Result<Value, Failure> {
+        if matches!(self.module(), Some("set_fact" | "add_host" | "copy")) {
+            return self.render(node);
+        }
+        let value = self.run.templates.arguments(node, self);
         value.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))
     }
 
@@ -355,9 +455,20 @@ fn keys(entries: &[Entry]) -> impl Iterator<Item = &str> {
     entries.iter().map(|entry| entry.key.as_str())
 }
 
-/// Returns the last entry with that name. Duplicate keys are refused elsewhere; merged lists keep the later entry.
-fn last<'e>(entries: &'e [Entry], name: &str) -> Option<&'e Node> {
-    entries.iter().rev().find(|entry| entry.key == name).map(|entry| &entry.value)
+/// Returns the values of the entries with that name, the last one first.
+fn named<'e>(entries: &'e [Entry], name: &str) -> impl Iterator<Item = &'e Node> {
+    entries.iter().rev().filter(move |entry| entry.key == name).map(|entry| &entry.value)
+}
+
+/// Returns a variable as a node, if it is a mapping. Data stays data.
+fn mapping(variable: Variable) -> Option<Node> {
+    let of_data = |value: &Value| data("", value, &Place::new(&Source::new("<data>", ""), 0, 0)).value;
+    let node = match variable {
+        Variable::Source(node) => node,
+        Variable::Data(value) => of_data(&value),
+        Variable::Ready(ready) => of_data(&ready.to_data()),
+    };
+    node.as_mapping().is_some().then_some(node)
 }
 
 fn path_value(path: &Path) -> Value {
@@ -381,49 +492,19 @@ impl Scope for HostScope<'_> {
             return Some(Variable::Data(value.clone()));
         }
         if name == "hostvars" && self.with_hostvars {
-            return Some(Variable::Ready(self.hostvars()));
+            return Some(Variable::Ready(EngineValue::hostvars()));
         }
         if let Some(value) = self.magic(name) {
             return Some(Variable::Data(value));
         }
-        if let Some(node) = last(&self.run.options.extra, name) {
-            return Some(self.written(node));
+        if name == DELEGATED {
+            return self.delegate().map(|_| Variable::Ready(EngineValue::delegated_vars()));
         }
-        if let Some(node) = self.chain.iter().rev().find_map(|directives| last(&directives.params, name)) {
-            return Some(self.written(node));
+        if let Some(variable) = self.defined(name) {
+            return Some(variable);
         }
-        if let Some(value) = self.store.set_value(self.host, name) {
-            return Some(Variable::Data(value));
-        }
-        if let Some(node) = self.store.included(self.host, name) {
-            return Some(Variable::Source(node));
-        }
-        if let Some(node) = self.in_chain(name) {
-            return Some(self.written(node));
-        }
-        if let Some(node) = self.of_roles(name, |role| &role.vars, |role| &role.exported) {
-            return Some(self.written(node));
-        }
-        if let Some(play) = &self.play
-            && let Some(node) = self.files().rev().find_map(|vars| vars.get(name)).or_else(|| last(play.vars, name))
-        {
-            return Some(self.written(node));
-        }
-        let may_be_fact = self.run.options.injects_facts || matches!(name, FACTS | "ansible_local");
-        if let Some(fact) = self.store.fact(self.host, name).filter(|_| self.with_facts && may_be_fact) {
-            return Some(Variable::Ready(fact));
-        }
-        if name == INTERPRETER && self.run.inventory().is_implicit(self.host) {
-            return self.magic(PLAYBOOK_PYTHON).map(Variable::Data);
-        }
-        if let Some(node) = self.run.vars_of(self.host).and_then(|vars| vars.get(name)) {
-            return Some(self.written(node));
-        }
-        if let Some(node) = self.of_roles(name, |role| &role.defaults, |role| &role.defaults) {
-            return Some(self.written(node));
-        }
-        if let Some(node) = last(&self.run.options.settings, name) {
-            return Some(self.written(node));
+        if name == "ansible_config_file" {
+            return Some(Variable::Data(Value::Null));
         }
         if name == MANAGED {
             return self.run.options.managed.clone().map(|text| Variable::Data(text.into()));
@@ -437,18 +518,57 @@ impl Scope for HostScope<'_> {
     }
 
     fn names(&self) -> Vec<String> {
-        self.names_that(|_| true)
+        let mut names = self.names_that(|_| true);
+        let has_python = self.run.inventory().is_implicit(self.host) && !names.iter().any(|name| name == INTERPRETER);
+        names.extend(has_python.then(|| INTERPRETER.to_owned()));
+        names
     }
 
     fn folders(&self) -> Vec<std::path::PathBuf> {
-        let of_role = self.role().into_iter().flat_map(|role| [role.path.clone(), role.path.join("tasks")]);
-        of_role.chain([self.playbook_dir()]).map(|folder| absolute(&folder)).collect()
+        let role = self.role();
+        let roles = role.into_iter().chain(role.into_iter().flat_map(|role| &role.parents));
+        let of_task = self.task.and_then(|task| task.place.source.name.parent()).filter(|folder| folder.is_dir());
+        let folders = roles.map(|role| role.path.clone()).chain(role.map(|role| role.path.join("tasks")));
+        let folders = folders.chain(of_task.map(Path::to_path_buf)).chain([self.playbook_dir()]);
+        folders.map(|folder| absolute(&folder)).collect::<IndexSet<_>>().into_iter().collect()
     }
 
     fn of_host(&self, name: &str) -> Option<Variables> {
-        let is_there = self.run.known(name) || name == self.host;
-        let scope = HostScope { with_hostvars: false, ..HostScope::new(self.run, self.store, name) };
-        is_there.then(|| unrendered(&scope))
+        self.outside_plays(name).map(|scope| unrendered(&scope))
+    }
+
+    fn host_names(&self) -> Vec<String> {
+        let own = (!self.run.known(self.host) && !self.host.is_empty()).then_some(self.host);
+        self.run.inventory().host_names().chain(own).map(str::to_owned).collect()
+    }
+
+    fn host_scope(&self, host: &str) -> Option<Box<dyn Scope + '_>> {
+        Some(Box::new(self.outside_plays(host)?))
+    }
+
+    fn delegate(&self) -> Option<String> {
+        self.task?;
+        // The name of the host can't depend on its variables.
+        let scope = HostScope { task: None, ..self.clone() };
+        let host = scope.keyword(self.chain, |directives| directives.delegate_to.as_ref()).ok()??;
+        host.as_str().filter(|host| !host.is_empty()).map(str::to_owned)
+    }
+
+    fn delegate_scope(&self) -> Option<Box<dyn Scope + '_>> {
+        let name = self.delegate()?;
+        let mut local = Map::from_iter([("inventory_hostname".to_owned(), Value::from(self.host))]);
+        // A host that is not in the inventory has nothing but its address.
+        let host = self.run.inventory().name_of(&name).unwrap_or_default();
+        local.extend(host.is_empty().then(|| ("ansible_host".to_owned(), Value::from(name))));
+        Some(Box::new(HostScope { host, task: None, local, with_hostvars: false, ..self.clone() }))
+    }
+
+    fn managed(&self) -> Option<&str> {
+        self.run.options.managed.as_deref()
+    }
+
+    fn module(&self) -> Option<&str> {
+        self.task.map(|task| task.module.as_str())
     }
 
     fn decrypted(&self, text: &str) -> Option<Result<String, String>> {

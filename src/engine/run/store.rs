@@ -4,11 +4,14 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use indexmap::IndexMap;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use serde_json::{Map, Value};
 
-use crate::inventory::{Entry, Node};
+use crate::inventory::{Entry, Node, merge};
 use crate::playbook::EngineValue;
+
+use super::options::FactCache;
+use super::prepared::Run;
 
 /// The variable with all facts of a host.
 pub(crate) const FACTS: &str = "ansible_facts";
@@ -18,12 +21,19 @@ const PREFIX: &str = "ansible_";
 const OWN: &str = "ansible_local";
 /// The fact that `setup` has gathered all facts that it was asked for.
 const GATHERED: &str = "module_setup";
+/// The fact by which Ansible knows that of a cached host.
+const GATHERED_FOR_ANSIBLE: &str = "_ansible_facts_gathered";
 
 /// The variables that a run creates, by host. They last until it ends.
 #[derive(Debug, Default)]
 pub(crate) struct Store {
     hosts: RwLock<HashMap<String, Learned>>,
     version: AtomicU64,
+    /// Whether `include_vars` merges mappings.
+    merges_hashes: bool,
+    cache: Option<FactCache>,
+    /// Why the cache could not be changed.
+    warnings: Mutex<Vec<String>>,
 }
 
 /// What was learned about one host.
@@ -37,13 +47,25 @@ struct Learned {
     included: Vec<Entry>,
     /// Variables from `set_fact` and `register`: level 19.
     set: IndexMap<String, Value>,
-    /// The number of changes so far.
-    changes: u64,
-    /// The cached `hostvars` of the host, until something more is learned.
-    hostvars: Option<EngineValue>,
 }
 
 impl Store {
+    /// Creates the store of a run, with the facts that earlier runs have cached.
+    pub(crate) fn of(run: &Run) -> Self {
+        let options = &run.options;
+        let store = Self { merges_hashes: options.merges_hashes, cache: options.fact_cache.clone(), ..Self::default() };
+        let Some(cache) = &store.cache else { return store };
+        for host in run.inventory().host_names().chain(["localhost"]) {
+            if options.flush_cache {
+                store.forget_facts(host);
+            } else if let Some(mut facts) = cache.read(host) {
+                facts.shift_remove(GATHERED_FOR_ANSIBLE);
+                store.add_facts(host, &facts);
+            }
+        }
+        store
+    }
+
     /// Sets a variable of the host, as `set_fact` and `register` do.
     pub(crate) fn set(&self, host: &str, name: &str, value: Value) {
         self.change(host, |learned| {
@@ -54,8 +76,13 @@ impl Store {
     /// Sets the variables of a file, as `include_vars` does.
     pub(crate) fn include(&self, host: &str, entries: &[Entry]) {
         self.change(host, |learned| {
-            learned.included.retain(|known| !entries.iter().any(|entry| entry.key == known.key));
-            learned.included.extend(entries.iter().cloned());
+            for entry in entries.iter().cloned() {
+                match learned.included.iter_mut().find(|known| known.key == entry.key) {
+                    Some(known) if self.merges_hashes => merge(&mut known.value, entry.value),
+                    Some(known) => *known = entry,
+                    None => learned.included.push(entry),
+                }
+            }
         });
     }
 
@@ -66,8 +93,35 @@ impl Store {
         })
     }
 
-    /// Adds facts about the host.
+    /// Adds facts about the host, and caches them.
     pub(crate) fn learn(&self, host: &str, facts: &Map<String, Value>) {
+        self.add_facts(host, facts);
+        self.change_cache(|cache| {
+            let data = |(name, value): (&String, &EngineValue)| (name.clone(), value.to_data());
+            let mut all: Map<_, _> =
+                self.look(host, |learned| Some(learned.facts.iter().map(data).collect())).unwrap_or_default();
+            if all.contains_key(GATHERED) {
+                all.insert(GATHERED_FOR_ANSIBLE.to_owned(), Value::from(true));
+            }
+            cache.write(host, all)
+        });
+    }
+
+    /// Changes the cache, if there is one. The run goes on if that fails.
+    fn change_cache(&self, change: impl FnOnce(&FactCache) -> std::io::Result<()>) {
+        if let Some(cache) = &self.cache
+            && let Err(error) = change(cache)
+        {
+            self.warnings.lock().push(format!("the fact cache {} can't be changed: {error}", cache.folder.display()));
+        }
+    }
+
+    /// Removes and returns the warnings about the cache.
+    pub(crate) fn take_warnings(&self) -> Vec<String> {
+        std::mem::take(&mut self.warnings.lock())
+    }
+
+    fn add_facts(&self, host: &str, facts: &Map<String, Value>) {
         self.change(host, |learned| {
             learned.facts.extend(facts.iter().map(|(name, value)| (name.clone(), EngineValue::of(value))));
             let all = learned.facts.iter().map(|(name, value)| (in_dictionary(name).to_owned(), value.clone()));
@@ -81,15 +135,7 @@ impl Store {
             learned.facts.clear();
             learned.all = None;
         });
-    }
-
-    /// Forgets the cached `hostvars` of all hosts, since the inventory has changed.
-    pub(crate) fn forget_hostvars(&self) {
-        self.hosts.write().values_mut().for_each(|learned| {
-            learned.changes += 1;
-            learned.hostvars = None;
-        });
-        self.next_version();
+        self.change_cache(|cache| cache.remove(host));
     }
 
     /// Returns the value that was set or registered under that name.
@@ -141,24 +187,6 @@ impl Store {
         let learned = hosts.entry(host.to_owned()).or_default();
         act(learned);
         self.next_version();
-        learned.changes += 1;
-        learned.hostvars = None;
-    }
-
-    /// Returns the `hostvars` of the host: the cached value, unless something was learned since.
-    pub(super) fn hostvars(&self, host: &str, make: impl FnOnce() -> EngineValue) -> EngineValue {
-        if let Some(made) = self.look(host, |learned| learned.hostvars.clone()) {
-            return made;
-        }
-        let before = self.look(host, |learned| Some(learned.changes));
-        let made = make();
-        let mut hosts = self.hosts.write();
-        let learned = hosts.entry(host.to_owned()).or_default();
-        // The new value lacks anything that was learned in the meantime.
-        if before.unwrap_or_default() == learned.changes {
-            learned.hostvars = Some(made.clone());
-        }
-        made
     }
 
     fn look<T>(&self, host: &str, read: impl FnOnce(&Learned) -> Option<T>) -> Option<T> {

@@ -48,6 +48,8 @@ pub struct Inventory {
     pub(super) surroundings: Surroundings,
     /// Warnings about names, until the loader takes them.
     pub(super) doubts: Vec<Warning>,
+    /// The `host_vars` of this machine, under the names that the inventory does not mention.
+    pub(super) of_implicit: IndexMap<&'static str, VarsFiles>,
 }
 
 /// One host.
@@ -142,7 +144,7 @@ impl Inventory {
     /// Creates an inventory with the groups `all` and `ungrouped`, and no hosts.
     pub(super) fn new(surroundings: Surroundings) -> Self {
         let groups = IndexMap::from([("all".to_owned(), Group::new()), ("ungrouped".to_owned(), Group::new())]);
-        Self { hosts: IndexMap::new(), groups, surroundings, doubts: Vec::new() }
+        Self { hosts: IndexMap::new(), groups, surroundings, doubts: Vec::new(), of_implicit: IndexMap::new() }
     }
 
     /// Returns the rules by which the inventory was read.

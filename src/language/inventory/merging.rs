@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use super::{Node, NodeValue};
+use super::{Entry, Node, NodeValue};
 
 /// Sets a variable. With `merges`, a mapping is merged into the mapping that the variable has.
 pub(super) fn set(vars: &mut IndexMap<String, Node>, key: &str, value: Node, merges: bool) {
@@ -17,7 +17,10 @@ pub(super) fn set(vars: &mut IndexMap<String, Node>, key: &str, value: Node, mer
 #[doc(hidden)]
 pub fn merge(lower: &mut Node, higher: Node) {
     match (&mut lower.value, higher.value) {
-        (NodeValue::Mapping(known), NodeValue::Mapping(entries)) => {
+        (NodeValue::Mapping(known), NodeValue::Mapping(mut entries)) => {
+            // `!unsafe` on a mapping counts for its own values, and not for those of the other one.
+            pass_on(lower.tag.take(), known);
+            pass_on(higher.tag, &mut entries);
             for entry in entries {
                 match known.iter_mut().find(|known| known.key == entry.key) {
                     Some(known) => merge(&mut known.value, entry.value),
@@ -27,4 +30,9 @@ pub fn merge(lower: &mut Node, higher: Node) {
         }
         (_, value) => *lower = Node { value, ..higher },
     }
+}
+
+/// Gives the tag of a mapping to its values.
+fn pass_on(tag: Option<String>, entries: &mut [Entry]) {
+    entries.iter_mut().filter(|entry| entry.value.tag.is_none()).for_each(|entry| entry.value.tag.clone_from(&tag));
 }

@@ -21,7 +21,7 @@ mod node;
 pub mod python;
 mod range;
 mod rules;
-mod scalar;
+pub(crate) mod scalar;
 mod source;
 mod tags;
 mod toml_groups;
@@ -56,4 +56,7 @@ pub use truth::truth;
 pub use vault::MASK;
 pub use vault::{DEFAULT_ID, Vault, VaultError, VaultKey, VaultKeys, is_encrypted};
 pub use written_path::written_path;
-pub use yaml::{from_yaml, from_yaml_all};
+pub(crate) use yaml::from_yaml_quietly;
+#[doc(hidden)]
+pub use yaml::from_yaml_strictly;
+pub use yaml::{from_yaml, from_yaml_all, on_repeated_key};

@@ -1,10 +1,13 @@
 //! The meaning of plain YAML scalars, by the rules of YAML 1.1 as PyYAML 6.0.3 applies them, because Ansible uses PyYAML.
 
+use jiff::civil::{Date, Time};
+use jiff::tz::Offset;
+
 use super::{NodeValue, ScalarStyle};
 
 /// Returns the value of a plain scalar.
 ///
-/// A date stays text. A whole number beyond 64 bits stays text too, which keeps all its digits.
+/// A date and a whole number beyond 63 bits are plain text here. Templates read them with [`from_timestamp`] and [`from_large_int`].
 pub(crate) fn resolve(text: &str) -> NodeValue {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => return NodeValue::Null,
@@ -36,6 +39,11 @@ pub(crate) fn from_bool(text: &str) -> Option<bool> {
 
 /// Reads a whole number: decimal, `0b1`, `0644`, `0x1f`, `12:30:45` (base 60), with `_` between digits.
 pub(crate) fn from_int(text: &str) -> Option<i64> {
+    i64::try_from(from_large_int(text)?).ok()
+}
+
+/// Reads a whole number like [`from_int`], of up to 127 bits.
+pub(crate) fn from_large_int(text: &str) -> Option<i128> {
     let (sign, digits) = signed(text);
     let value = if let Some(binary) = digits.strip_prefix("0b") {
         i128::from_str_radix(&cleaned(binary, |c| matches!(c, '0' | '1'))?, 2).ok()?
@@ -49,7 +57,68 @@ pub(crate) fn from_int(text: &str) -> Option<i64> {
     } else {
         sexagesimal_int(digits)?
     };
-    i64::try_from(value * sign).ok()
+    Some(value * sign)
+}
+
+/// A date, as YAML writes it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Timestamp {
+    pub(crate) date: Date,
+    pub(crate) time: Option<Time>,
+    pub(crate) offset: Option<Offset>,
+}
+
+/// Reads a date (`2024-01-31`), or a date with a time and perhaps a zone (`2024-1-31 9:00:00.5 +1`).
+pub(crate) fn from_timestamp(text: &str) -> Option<Timestamp> {
+    let mut rest = text;
+    let year = field(&mut rest, "", 4..=4)?;
+    let (month, day) = (field(&mut rest, "-", 1..=2)?, field(&mut rest, "-", 1..=2)?);
+    let date = Date::new(year, month, day).ok()?;
+    if rest.is_empty() {
+        return (text.len() == 10).then_some(Timestamp { date, time: None, offset: None });
+    }
+    rest = rest.strip_prefix(['T', 't']).or_else(|| Some(rest.strip_prefix([' ', '\t'])?.trim_start()))?;
+    let hour = field(&mut rest, "", 1..=2)?;
+    let (minute, second) = (field(&mut rest, ":", 2..=2)?, field(&mut rest, ":", 2..=2)?);
+    let mut micros = 0;
+    if let Some(fraction) = rest.strip_prefix('.') {
+        rest = fraction.trim_start_matches(|c: char| c.is_ascii_digit());
+        micros = format!("{:0<6.6}", fraction.strip_suffix(rest)?).parse().ok()?;
+    }
+    let time = Time::new(hour, minute, second, micros * 1_000).ok()?;
+    let offset = if rest.is_empty() { None } else { Some(offset(rest.trim_start())?) };
+    Some(Timestamp { date, time: Some(time), offset })
+}
+
+/// Reads `Z`, `+1` or `-05:30`.
+fn offset(text: &str) -> Option<Offset> {
+    if text == "Z" {
+        return Some(Offset::UTC);
+    }
+    let mut rest = text.strip_prefix(['+', '-'])?;
+    let hours: i32 = field(&mut rest, "", 1..=2)?;
+    let minutes: i32 = if rest.is_empty() { 0 } else { field(&mut rest, ":", 2..=2)? };
+    let seconds = (hours * 60 + minutes) * if text.starts_with('-') { -60 } else { 60 };
+    Offset::from_seconds(seconds).ok().filter(|_| rest.is_empty())
+}
+
+/// Takes a separator and a number with so many digits from the start of a text.
+fn field<T: std::str::FromStr>(rest: &mut &str, separator: &str, digits: std::ops::RangeInclusive<usize>) -> Option<T> {
+    let text = rest.strip_prefix(separator)?;
+    let size = text.bytes().take_while(u8::is_ascii_digit).count();
+    let (number, behind) = text.split_at_checked(size).filter(|_| digits.contains(&size))?;
+    *rest = behind;
+    number.parse().ok()
+}
+
+/// Whether a text is read as the same text if it is written without quotes.
+pub(crate) fn stays_text(text: &str) -> bool {
+    let is_number = text.bytes().all(|byte| byte.is_ascii_digit()) && !text.starts_with('0');
+    matches!(resolve(text), NodeValue::String(..))
+        && !is_number
+        && !matches!(text, "=" | "<<")
+        && from_large_int(text).is_none()
+        && from_timestamp(text).is_none()
 }
 
 /// Reads a number with a fraction, which needs a point, and a sign in its exponent (`1e3` is text, `1.0e+3` is not).

@@ -46,6 +46,11 @@ pub(super) fn read_into(
                 host.files.get_or_insert_default().add(vars, locked, of_playbook);
             }
         }
+        for name in inventory.implicit_names().into_iter().filter(|_| known.is_none()) {
+            let mut locked = Vec::new();
+            let vars = hosts.vars_of(name, &mut locked, warnings)?;
+            inventory.of_implicit.entry(name).or_default().add(vars, locked, of_playbook);
+        }
     }
     Ok(())
 }

@@ -291,6 +291,13 @@ impl Vault {
         text
     }
 
+    /// Returns a value tagged `!vault` that was decrypted to this text, if there is one.
+    pub(crate) fn ciphertext_of(&self, text: &str) -> Option<String> {
+        let values = self.0.values.lock();
+        let same = values.iter().filter(|(_, plain)| plain.as_ref().is_ok_and(|plain| plain.expose_secret() == text));
+        same.map(|(sealed, _)| sealed).min().cloned()
+    }
+
     /// Hides all secrets in a value that is to be shown. What is still encrypted stays as it is.
     pub fn mask(&self, node: &mut Node) {
         match &mut node.value {

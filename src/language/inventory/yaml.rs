@@ -1,13 +1,18 @@
 //! Reads YAML like Ansible, keeps the place of every value, and enforces limits that no file can evade.
 
+mod repeats;
 mod slips;
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use granit_parser::{Event, Parser, ScalarStyle as Written, ScanError, Span, StrInput, Tag};
 
-use super::scalar::{from_bool, from_float, from_int, resolve};
+use self::repeats::Handler;
+pub use self::repeats::on_repeated_key;
+use super::scalar::{from_bool, from_float, from_int, from_large_int, from_timestamp, resolve};
 use super::{Entry, Node, NodeValue, Place, Problem, ScalarStyle, Source, tags};
 
 /// The maximum depth of nested lists and mappings, with aliases followed.
@@ -26,10 +31,30 @@ const ALIASED_BYTES: usize = 16 * 1024 * 1024;
 /// Plain scalars are resolved like in PyYAML (YAML 1.1), merge keys are applied, numbers keep their text, and `!vault` and `!unsafe`
 /// stay on the node. Keys that are not text become the text with which they are written.
 ///
+/// Of two equal keys the last one counts.
+///
 /// # Errors
-/// Text that is not YAML, a duplicate key, a second document, an unknown tag, or an exceeded limit; each with its place.
+/// Text that is not YAML, a second document, an unknown tag, or an exceeded limit; each with its place.
 pub fn from_yaml(source: &Arc<Source>) -> Result<Node, Problem> {
-    let mut documents = documents(source, 1).map_err(Problem::masked_yaml)?;
+    document(source, repeats::report)
+}
+
+/// Reads YAML that is data like [`from_yaml`], and does not report equal keys.
+pub(crate) fn from_yaml_quietly(source: &Arc<Source>) -> Result<Node, Problem> {
+    document(source, |_| Ok(()))
+}
+
+/// Reads the YAML of another program like [`from_yaml`], which may not take the last of two equal keys.
+///
+/// # Errors
+/// Those of [`from_yaml`], and a key that is given twice.
+#[doc(hidden)]
+pub fn from_yaml_strictly(source: &Arc<Source>) -> Result<Node, Problem> {
+    document(source, Err)
+}
+
+fn document(source: &Arc<Source>, repeated: Handler) -> Result<Node, Problem> {
+    let mut documents = documents(source, 1, repeated).map_err(Problem::masked_yaml)?;
     let mut root = documents.pop().unwrap_or_else(|| Node::new(&Place::new(source, 0, 0), NodeValue::Null));
     if source.text.trim_start().starts_with(['{', '[']) {
         tags::of_json(&mut root);
@@ -42,10 +67,10 @@ pub fn from_yaml(source: &Arc<Source>) -> Result<Node, Problem> {
 /// # Errors
 /// Those of [`from_yaml`], except that several documents are allowed.
 pub fn from_yaml_all(source: &Arc<Source>) -> Result<Vec<Node>, Problem> {
-    documents(source, usize::MAX)
+    documents(source, usize::MAX, |_| Ok(()))
 }
 
-fn documents(source: &Arc<Source>, most: usize) -> Result<Vec<Node>, Problem> {
+fn documents(source: &Arc<Source>, most: usize, repeated: Handler) -> Result<Vec<Node>, Problem> {
     if let Some(at) = source.text.find('\0') {
         let place = Place::new(source, at, at + 1);
         return Err(Problem::new(&place, "a NUL character: this is not UTF-8 text")
@@ -62,6 +87,7 @@ fn documents(source: &Arc<Source>, most: usize) -> Result<Vec<Node>, Problem> {
     let mut composer = Composer {
         source,
         parser: Parser::new_from_str_with_options(&source.text, options),
+        repeated,
         anchors: HashMap::new(),
         nodes: 0,
         aliased_nodes: 0,
@@ -87,6 +113,7 @@ struct Size {
 struct Composer<'s> {
     source: &'s Arc<Source>,
     parser: Parser<'s, StrInput<'s>>,
+    repeated: Handler,
     anchors: HashMap<usize, Anchored>,
     nodes: usize,
     aliased_nodes: usize,
@@ -214,9 +241,11 @@ impl<'s> Composer<'s> {
                 return Err(Problem::new(&key_place, "a key must be one word or text, not a list or a mapping")
                     .help(slips::TEMPLATE));
             };
-            if let Some(first) = seen.get(&key).and_then(|at| own.get(*at)) {
-                return Err(Problem::new(&key_place, format!("the key `{key}` is given twice"))
-                    .related(&first.key_place, "first given here"));
+            if let Some(first) = seen.get(&key).and_then(|at| own.get_mut(*at)) {
+                let problem = Problem::new(&key_place, format!("the key `{key}` is given twice"));
+                (self.repeated)(problem.related(&first.key_place, "first given here"))?;
+                *first = Entry { key, key_place, value };
+                continue;
             }
             seen.insert(key.clone(), own.len());
             own.push(Entry { key, key_place, value });
@@ -271,8 +300,13 @@ fn scalar(text: &str, style: Written, tag: Option<&Tag>, tag_place: &Place, plac
         Some("str") => Some(quoted()),
         Some("null") => Some(NodeValue::Null),
         Some("bool") => from_bool(text).map(NodeValue::Bool),
-        Some("int") => from_int(text).map(|i| NodeValue::Int(i, text.to_owned())),
+        Some("int") => from_int(text)
+            .map(|i| NodeValue::Int(i, text.to_owned()))
+            .or_else(|| from_large_int(text).map(|_| resolve(text))),
         Some("float") => from_float(text).or_else(|| text.parse().ok()).map(|f| NodeValue::Float(f, text.to_owned())),
+        _ if tag.original() == "!!timestamp" => from_timestamp(text).map(|_| resolve(text)),
+        _ if tag.original() == "!!binary" => return binary(text, place),
+        _ if matches!(tag.original().as_str(), "!!python/unicode" | "!!python/str") => Some(quoted()),
         // A bare `!` means that this is text.
         _ if tag.original() == "!" => Some(quoted()),
         _ => return Ok(Node { tag: Some(local_tag(tag, tag_place)?), place, value: quoted() }),
@@ -281,6 +315,15 @@ fn scalar(text: &str, style: Written, tag: Option<&Tag>, tag_place: &Place, plac
         Some(value) => Ok(Node::new(&place, value)),
         None => Err(Problem::new(&place, format!("`{text}` does not match its tag `{}`", tag.original()))),
     }
+}
+
+/// Reads `!!binary` as text. If the bytes are not UTF-8, the text keeps the tag `!binary`, so that its use can be warned of.
+fn binary(text: &str, place: Place) -> Result<Node, Problem> {
+    let bytes = STANDARD.decode(text.split_whitespace().collect::<String>());
+    let bytes = bytes.map_err(|_| Problem::new(&place, "the text of `!!binary` is not base64"))?;
+    let tag = if std::str::from_utf8(&bytes).is_ok() { "!unsafe" } else { "!binary" };
+    let value = NodeValue::String(String::from_utf8_lossy(&bytes).into_owned(), ScalarStyle::Quoted);
+    Ok(Node { place, tag: Some(tag.to_owned()), value })
 }
 
 fn line_before(text: &str, at: usize) -> &str {

@@ -1,29 +1,28 @@
 //! `template`: renders a template of the control machine with the host's variables, and copies the result to the host.
 //!
 //! Undefined names are errors; the last newline is kept; white space around blocks is handled as in Ansible (`trim_blocks` on, `lstrip_blocks` off).
-//! In addition to the host's variables, a template sees `ansible_managed`, `template_path`, `template_fullpath`, `template_destpath`, `template_host`
-//! and `template_run_date`.
+//! In addition to the host's variables, a template sees `ansible_managed`, `template_path`, `template_fullpath`, `template_destpath`, `template_host`,
+//! `template_run_date`, `template_mtime` and `template_uid`.
 //!
-//! Differs from Ansible: no encoding other than UTF-8; without a variable or a setting of that name, `ansible_managed` is `Ansible managed`; `template_uid` and
-//! `template_mtime` are not set, since a file with them would differ between control machines; if `dest` is a folder, the file gets the template's name
-//! unchanged. Otherwise it works like `copy`.
+//! Differs from Ansible: the template must be UTF-8; if `dest` is a folder, the file gets the template's name unchanged. Otherwise it works like `copy`.
 
 use std::borrow::Cow;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-
-use serde_json::Value;
 
 use crate::ansible::{Ansible, Variables};
 use crate::events::Fault;
 use crate::inventory::{Node, NodeValue, Place, Problem, Source, Vault, looks, truth};
+use crate::playbook::template::About;
 use crate::playbook::{Scope, Templates, Variable};
 use crate::transport::BoxFuture;
 
 use crate::contract::row::{Argument, RoleFile, Row, Shape, joined};
 use crate::files::copy::{self, DEST, RETRY, RETURNS, SHARED, destination};
-use crate::writing::attributes::{Wanted, check_written};
+use crate::writing::attributes::{Mode, Wanted, check_written};
 use crate::writing::deliver::{Content, Delivery, deliver_over};
+use crate::writing::encoding::encoded;
 use crate::writing::{encrypted, local};
 use crate::{Call, Failure, Module, Outcome};
 
@@ -39,13 +38,14 @@ const DELIMITERS: [(&str, &str); 6] = [
 
 /// The table row of `template`.
 pub const ROW: Row = Row {
-    arguments: &joined::<24>(
+    arguments: &joined::<25>(
         &[
             Argument::new("src", Shape::Path, "the local template").required(),
             DEST,
             Argument::new("newline_sequence", Shape::Text, "the line ending")
                 .choices(&["\\n", "\\r", "\\r\\n", "\n", "\r", "\r\n"])
                 .default("\n"),
+            Argument::new("output_encoding", Shape::Text, "the encoding of the file on the host").default("utf-8"),
             Argument::new("trim_blocks", Shape::Bool, "remove the newline after a block").default("yes"),
             Argument::new("lstrip_blocks", Shape::Bool, "remove white space before a block").default("no"),
             Argument::new("variable_start_string", Shape::Text, "what begins a variable, instead of `{{`"),
@@ -65,7 +65,7 @@ pub const ROW: Row = Row {
     ..Row::new("template", "renders a template and copies it to the host")
 };
 
-/// The variables that a template sees in addition to the host's.
+/// Some of the variables that a template sees in addition to the host's.
 pub const OWN: [&str; 6] = [
     "ansible_managed",
     "template_path",
@@ -80,14 +80,18 @@ struct Template;
 impl Module for Template {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
-            let wanted = Wanted::of(&call)?;
+            let mut wanted = Wanted::of(&call)?;
             let path = local::find(call.playbook_dir, "templates", call.text("src").unwrap_or_default())?;
             let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
             let text = read(&path).map_err(|why| Failure::new(Fault::Failed, why))?;
             let source =
                 call.templates.vault().source(Source::new(&path, text)).map_err(|problem| failure(&problem))?;
             let (dest, there) = destination(&call, name).await?;
-            let filled = fill(&call, &source, dest.as_str())?.into_bytes();
+            if wanted.mode == Some(Mode::Preserve) {
+                wanted.mode = path.metadata().ok().map(|data| Mode::Bits(data.permissions().mode() & 0o7777));
+            }
+            let encoding = call.text("output_encoding").filter(|name| !name.is_empty()).unwrap_or("utf-8");
+            let filled = encoded(&call, fill(&call, &source, dest.as_str())?, encoding).await?;
             let shown_source = Some(path.display().to_string());
             let content = match source.is_secret() {
                 true => Content::Decrypted { bytes: filled.into(), mode: None },
@@ -159,10 +163,13 @@ pub fn source(args: &Node, dir: &Path) -> Option<Result<Place, Problem>> {
 fn with_usual_delimiters<'t>(args: &Node, text: &'t str) -> Result<Cow<'t, str>, String> {
     let set = DELIMITERS.iter().filter_map(|(name, _)| Some(format!("{name}: '{}'", args.get(name)?.as_str()?)));
     let set: Vec<String> = set.collect();
-    if set.is_empty() || text.starts_with("#jinja2:") {
+    if set.is_empty() {
         return Templates::usual_delimiters(text);
     }
-    let made = Templates::usual_delimiters(&format!("#jinja2: {}\n{text}", set.join(", "))).map(Cow::into_owned)?;
+    let made = Templates::usual_delimiters(&Templates::with_options(&set.join(", "), text)).map(Cow::into_owned)?;
+    if text.starts_with("#jinja2:") {
+        return Ok(Cow::Owned(made));
+    }
     Ok(Cow::Owned(made.split_once('\n').map(|(_, body)| body.to_owned()).unwrap_or_default()))
 }
 
@@ -179,23 +186,26 @@ fn failure(problem: &Problem) -> Failure {
 fn fill(call: &Call<'_>, source: &Arc<Source>, dest: &str) -> Result<String, Failure> {
     let text = source.text.as_str();
     let place = Place::new(source, 0, text.len());
-    let scope = WithTemplate { scope: call.scope, own: own_variables(&source.name, dest) };
-    let header = header(call);
-    // The first line of the file overrides the task's arguments.
-    let filled = if header.is_empty() || text.starts_with("#jinja2:") {
-        call.templates.file(text, &place, &scope)
-    } else {
-        call.templates.file(&format!("{header}{text}"), &place, &scope)
-    };
+    // A role's template has been found by now, and `src` is its whole path.
+    let written = call.written.get("src").and_then(Node::as_str).filter(|name| source.name.ends_with(name));
+    let name = written.or(call.text("src")).unwrap_or_default();
+    let about = About { name, path: &source.name, dest: Some(dest) };
+    let scope = WithTemplate { scope: call.scope, about };
+    let filled = call.templates.file(&Templates::with_options(&options(call), text), &place, &scope);
     let filled = filled.map_err(|problem| failure(&problem))?;
+    let sets_own =
+        text.lines().next().is_some_and(|first| first.starts_with("#jinja2:") && first.contains("newline_seq"));
+    if sets_own {
+        return Ok(filled);
+    }
     // Jinja makes all line endings the same.
     let filled = filled.replace("\r\n", "\n");
     let newline = call.text("newline_sequence").unwrap_or("\n").replace("\\r", "\r").replace("\\n", "\n");
     Ok(if newline == "\n" { filled } else { filled.replace('\n', &newline) })
 }
 
-/// Returns the task's layout settings as the header line of a template file; empty if they are the defaults.
-fn header(call: &Call<'_>) -> String {
+/// Returns the task's layout settings as the first line of a template file has them; empty if they are the defaults.
+fn options(call: &Call<'_>) -> String {
     let trim = call.flag("trim_blocks");
     let strip = call.flag("lstrip_blocks");
     let own = |(name, usual): &(&str, &str)| {
@@ -206,43 +216,22 @@ fn header(call: &Call<'_>) -> String {
         return String::new();
     }
     let word = |flag| if flag { "True" } else { "False" };
-    format!("#jinja2: trim_blocks: {}, lstrip_blocks: {}{delimiters}\n", word(trim), word(strip))
-}
-
-fn own_variables(path: &Path, dest: &str) -> Vec<(&'static str, Value)> {
-    let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
-    let path = Value::from(path.display().to_string());
-    let now = jiff::Zoned::now().strftime("%Y-%m-%d %H:%M:%S").to_string();
-    let values = [
-        Value::from("Ansible managed"),
-        path.clone(),
-        path,
-        Value::from(dest),
-        Value::from(host.trim()),
-        Value::from(now),
-    ];
-    OWN.into_iter().zip(values).collect()
+    format!("trim_blocks: {}, lstrip_blocks: {}{delimiters}", word(trim), word(strip))
 }
 
 /// The host's variables and those about the template itself; the operator may set `ansible_managed`.
 struct WithTemplate<'a> {
     scope: &'a dyn Scope,
-    own: Vec<(&'static str, Value)>,
+    about: About<'a>,
 }
 
 impl Scope for WithTemplate<'_> {
     fn get(&self, name: &str) -> Option<Variable> {
-        let own = || self.own.iter().find(|(known, _)| *known == name).map(|(_, value)| Variable::Data(value.clone()));
-        if name == "ansible_managed" {
-            self.scope.get(name).or_else(own)
-        } else {
-            own().or_else(|| self.scope.get(name))
-        }
+        self.about.variable(name, self.scope)
     }
 
     fn names(&self) -> Vec<String> {
-        let own = self.own.iter().map(|(name, _)| (*name).to_owned());
-        self.scope.names().into_iter().chain(own).collect()
+        self.scope.names().into_iter().chain(About::NAMES.map(str::to_owned)).collect()
     }
 
     fn folders(&self) -> Vec<PathBuf> {
@@ -255,6 +244,10 @@ impl Scope for WithTemplate<'_> {
 
     fn ansible(&self) -> Option<&Ansible> {
         self.scope.ansible()
+    }
+
+    fn outer(&self) -> Option<&dyn Scope> {
+        Some(self.scope)
     }
 
     fn of_host(&self, name: &str) -> Option<Variables> {

@@ -22,7 +22,11 @@ fn looked_for(folders: [&Path; 2], name: &str) -> Vec<PathBuf> {
 
 /// Finds the local file or folder of that name.
 pub(crate) fn find(playbook_dir: &Path, folder: &str, name: &str) -> Result<PathBuf, Failure> {
-    first(name, &candidates(playbook_dir, folder, name)).map_err(|what| Failure::new(Fault::Failed, what))
+    first(name, &candidates(playbook_dir, folder, name)).map_err(|what| {
+        // Playbooks look for these words in `failed_when`.
+        let registered = format!("Could not find or access '{name}': {what}");
+        Failure::new(Fault::Failed, what).registered_as(registered)
+    })
 }
 
 /// Finds a file or folder that is usually named on the command line: relative to the folder in which quorate was started, else to the playbook's.

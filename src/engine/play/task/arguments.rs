@@ -30,7 +30,11 @@ impl PreparedTask<'_> {
         let is_condition = |key: &str| self.row.name == assert::ROW.name && key == "that";
         let is_special = |key: &str| is_condition(key) || (is_template(key) && self.row.name != set_fact::ROW.name);
         if self.written.tag.is_some() || !entries.iter().any(|entry| is_special(&entry.key)) {
-            return Ok(if let Value::Object(args) = scope.render(&self.written)? { args } else { Map::new() });
+            return Ok(if let Value::Object(args) = scope.render_arguments(&self.written)? {
+                args
+            } else {
+                Map::new()
+            });
         }
         let mut args = Map::new();
         for entry in entries {

@@ -6,9 +6,8 @@ use crate::engine::play::outcome::{TaskResult, as_registered};
 use crate::engine::run::halt::{Halt, halts};
 use crate::engine::run::scope::HostScope;
 use crate::events::{Fault, Kind, Status};
-use crate::inventory::{Node, NodeValue};
+use crate::inventory::Node;
 use crate::modules::Failure;
-use crate::modules::conditions::is_about_undefined;
 use crate::modules::set_fact::check_names;
 use crate::playbook::LoopControl;
 use crate::playbook::template::text_of;
@@ -130,25 +129,17 @@ impl PreparedTask<'_> {
 
     /// Returns the items, or the task's result if there are none to be had.
     fn items(&self, scope: &HostScope<'_>, node: &Node) -> Result<Vec<Value>, Box<TaskResult>> {
-        let value = match scope.render(node) {
-            Err(_) if self.task.lookup.as_deref() == Some("first_found") => {
-                defined_parts(scope, &self.evaluator(scope).followed(node))
-            }
-            value => value,
+        let value = if self.task.lookup.as_deref() == Some("first_found") {
+            // The name of a file that uses an undefined variable is left out.
+            let terms = self.engine.run.templates.defined_parts(node, scope);
+            terms.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))
+        } else {
+            scope.render(node)
         };
         let value = value.map_err(|failure| self.without_items(scope, failure.msg))?;
         if let Some(lookup) = &self.task.lookup {
             let terms = if let Value::Array(terms) = value { terms } else { vec![value] };
-            // Roles keep the files of these modules in folders of their own.
-            let folder = match self.task.module.as_str() {
-                "include_vars" => Some("vars"),
-                "template" => Some("templates"),
-                _ => None,
-            };
-            let folder = folder.filter(|_| lookup == "first_found");
-            let options: Map<String, Value> =
-                folder.map(|name| ("_subdir".to_owned(), Value::from(name))).into_iter().collect();
-            let found = self.engine.run.templates.lookup(lookup, &terms, &options, scope);
+            let found = self.engine.run.templates.lookup(lookup, &terms, &Map::new(), scope);
             return found.map_err(|why| self.without_items(scope, format!("with_{lookup}: {why}")));
         }
         match value {
@@ -211,20 +202,6 @@ fn variables(control: &LoopControl, items: &[Value], index: usize) -> Map<String
 fn variable_name(keyword: &str, value: &Value) -> Result<String, Failure> {
     let name = text_of(value);
     check_names(keyword, [&name]).map(|()| name)
-}
-
-/// Renders the terms of `with_first_found`, without the names of files that use an undefined variable.
-fn defined_parts(scope: &HostScope<'_>, node: &Node) -> Result<Value, Failure> {
-    match &node.value {
-        NodeValue::Sequence(items) => {
-            let parts = items.iter().map(|item| defined_parts(scope, item));
-            parts.filter(|part| !part.as_ref().is_err_and(|failure| is_about_undefined(&failure.msg))).collect()
-        }
-        NodeValue::Mapping(entries) => {
-            entries.iter().map(|entry| Ok((entry.key.clone(), defined_parts(scope, &entry.value)?))).collect()
-        }
-        _ => scope.render(node),
-    }
 }
 
 fn flat(value: Value) -> Vec<Value> {

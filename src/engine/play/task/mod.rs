@@ -149,6 +149,9 @@ impl<'t> PreparedTask<'t> {
         if self.ignores(&scope, &end) {
             end.status = Status::Ignored;
         }
+        let warnings = self.engine.run.templates.take_warnings().into_iter().chain(self.engine.store.take_warnings());
+        // The warning of a lookup may name its terms.
+        warnings.filter(|_| !end.hidden).for_each(|warning| self.engine.warn_once(warning));
         let reported = self.report_end(host, &end);
         // A single command is all there is to do on the host. Thousands of open connections would only cost memory.
         if self.engine.run.options.command == "exec" {
@@ -201,7 +204,12 @@ impl<'t> PreparedTask<'t> {
 
     /// Returns the variables of `host` for this task.
     pub(crate) fn scope(&self, host: &'t str, local: Map<String, Value>) -> HostScope<'t> {
-        HostScope { chain: self.chain.get(1..).unwrap_or_default(), local, ..self.fleet.scope(host) }
+        HostScope {
+            chain: self.chain.get(1..).unwrap_or_default(),
+            task: Some(self.task),
+            local,
+            ..self.fleet.scope(host)
+        }
     }
 
     /// Returns the rendered value of a keyword, from the innermost of task, blocks and play that sets it.

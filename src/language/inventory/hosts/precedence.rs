@@ -25,7 +25,7 @@ impl Inventory {
     #[must_use]
     pub fn host_vars(&self, host: &str) -> Vars {
         let mut vars = self.combined(self.levels(host));
-        if self.is_implicit(host) {
+        if self.is_implicit(host) && !self.own_host_vars(host, true).contains_key("ansible_connection") {
             let place = Place::new(&Source::new("<implicit localhost>", ""), 0, 0);
             let local = NodeValue::String("local".to_owned(), ScalarStyle::Quoted);
             vars.insert("ansible_connection".to_owned(), Node::new(&place, local));
@@ -51,6 +51,14 @@ impl Inventory {
         LOCALHOST.contains(&host) && !self.hosts.contains_key(host)
     }
 
+    /// Returns the inventory's own copy of a host's name, if it has that host, or if the name means this machine.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn name_of(&self, host: &str) -> Option<&str> {
+        let listed = self.hosts.get_key_value(host).map(|(name, _)| name.as_str());
+        listed.or_else(|| LOCALHOST.into_iter().find(|name| *name == host))
+    }
+
     fn levels(&self, host: &str) -> Vec<&Vars> {
         let all: Vec<&Group> = self.groups.get("all").into_iter().collect();
         let groups = self.groups_by_weight(host);
@@ -65,12 +73,21 @@ impl Inventory {
                 Level::GroupsBesidePlaybook => levels.extend(by_folder(&groups, |files| &files.playbook)),
             }
         }
-        let own = self.hosts.get(host);
-        levels.extend(own.map(|own| &own.vars));
-        if let Some(VarsFiles { inventory, playbook, .. }) = own.and_then(|own| own.files.as_deref()) {
+        levels.extend(self.hosts.get(host).map(|own| &own.vars));
+        if let Some(VarsFiles { inventory, playbook, .. }) = self.files_of(host) {
             levels.extend(inventory.iter().chain(playbook));
         }
         levels
+    }
+
+    /// Returns the `host_vars` of a host, if it has any.
+    fn files_of(&self, host: &str) -> Option<&VarsFiles> {
+        self.hosts.get(host).map_or_else(|| self.of_implicit.get(host), |own| own.files.as_deref())
+    }
+
+    /// Returns the names of this machine that the inventory does not mention.
+    pub(in crate::inventory) fn implicit_names(&self) -> Vec<&'static str> {
+        LOCALHOST.into_iter().filter(|name| self.is_implicit(name)).collect()
     }
 
     /// Combines levels of variables, which come lowest first.
@@ -102,13 +119,11 @@ impl Inventory {
                 .values()
                 .map(|group| &group.files)
                 .chain(self.hosts.values().filter_map(|host| host.files.as_deref()))
+                .chain(self.of_implicit.values())
                 .collect(),
             Some(host) => {
                 let groups = self.groups.get("all").into_iter().chain(self.groups_by_weight(host));
-                groups
-                    .map(|group| &group.files)
-                    .chain(self.hosts.get(host).and_then(|host| host.files.as_deref()))
-                    .collect()
+                groups.map(|group| &group.files).chain(self.files_of(host)).collect()
             }
         };
         let mut locked: Vec<Problem> = Vec::new();
@@ -159,10 +174,8 @@ impl Inventory {
     /// also in those beside the playbook.
     #[must_use]
     pub fn own_host_vars(&self, host: &str, with_playbook: bool) -> Vars {
-        self.hosts
-            .get(host)
-            .map(|host| self.own_vars(&host.vars, host.files.as_deref(), with_playbook))
-            .unwrap_or_default()
+        let none = Vars::new();
+        self.own_vars(self.hosts.get(host).map_or(&none, |own| &own.vars), self.files_of(host), with_playbook)
     }
 
     /// Returns the variables that are set on a group itself, like [`Inventory::own_host_vars`], and its priority unless that is 1.

@@ -53,9 +53,12 @@ fn refuses_utf16_read_as_text() {
 }
 
 #[test]
-fn names_both_places_of_a_key_given_twice() {
-    assert_eq!(refusal("a: 1\nb: 2\na: 3\n"), "t.yml:3:1: the key `a` is given twice [t.yml:1:1: first given here]");
-    assert_eq!(refusal("{a: 1, 'a': 3}"), "t.yml:1:8: the key `a` is given twice [t.yml:1:2: first given here]");
+fn takes_the_last_of_two_equal_keys_and_can_name_both_places() {
+    let read = from_yaml(&Source::new("t.yml", "a: 1\nb: 2\n'a': 3\n")).unwrap();
+    assert_eq!(read.to_json().to_string(), r#"{"a":3,"b":2}"#);
+    let problem = from_yaml_strictly(&Source::new("t.yml", "a: 1\nb: 2\na: 3\n")).unwrap_err();
+    assert_eq!(problem.to_string(), "t.yml:3:1: the key `a` is given twice");
+    assert_eq!(problem.related.unwrap().0.to_string(), "t.yml:1:1");
 }
 
 #[test]

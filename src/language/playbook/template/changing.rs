@@ -12,6 +12,7 @@ use minijinja::value::{Enumerator, Kwargs, Object, ObjectRepr, Rest, Value, Valu
 use minijinja::{Environment, Error, ErrorKind, State};
 use parking_lot::Mutex;
 
+use super::lazy;
 use super::tokens::Token;
 
 /// The methods of Python's lists and mappings that change them.
@@ -72,10 +73,10 @@ fn copied(value: &Value, wanted: &dyn Fn(&Value) -> bool, depth: usize) -> Resul
 }
 
 /// Returns whether a value is a plain list or mapping, and not a namespace, a loop or a module.
-fn is_data(value: &Value) -> bool {
+pub(super) fn is_data(value: &Value) -> bool {
     match value.kind() {
         ValueKind::Seq | ValueKind::Iterable => true,
-        ValueKind::Map if is_ours(value) => true,
+        ValueKind::Map if is_ours(value) || lazy::is_mapping(value) => true,
         // Only a plain mapping has no methods and attributes of its own.
         ValueKind::Map => value.as_object().is_some_and(|object| {
             let name = object.type_name();

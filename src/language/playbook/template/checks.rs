@@ -37,9 +37,6 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.add_test("uri", |v: &Value, schemes: Option<Vec<String>>| uri(v, &schemes.unwrap_or_default(), false));
     env.add_test("url", |v: &Value, schemes: Option<Vec<String>>| uri(v, &schemes.unwrap_or_default(), true));
     env.add_test("urn", |v: &Value| uri(v, &["urn".to_owned()], false));
-    env.add_test("vault_encrypted", |v: &Value| {
-        Ok::<_, Error>(known(v)?.as_str().is_some_and(|text| text.starts_with("$ANSIBLE_VAULT;")))
-    });
     env.add_test("callable", |v: &Value| Ok::<_, Error>(known(v)?.kind() == ValueKind::Plain));
     for name in ["version", "version_compare"] {
         env.add_test(name, version);
@@ -146,8 +143,14 @@ fn version(
     options: Kwargs,
 ) -> Result<bool, Error> {
     let operator = operator.map_or_else(|| options.get::<Option<&str>>("operator"), |o| Ok(Some(o)))?.unwrap_or("==");
-    let strict = strict.map_or_else(|| options.get::<Option<bool>>("strict"), |s| Ok(Some(s)))?.unwrap_or(false);
-    let kind = options.get::<Option<&str>>("version_type")?.unwrap_or(if strict { "strict" } else { "loose" });
+    let strict = strict.map_or_else(|| options.get::<Option<bool>>("strict"), |s| Ok(Some(s)))?;
+    let kind = match (strict, options.get::<Option<&str>>("version_type")?) {
+        (Some(_), Some(_)) => {
+            return Err(Error::new(ErrorKind::InvalidOperation, "version takes strict or version_type, not both"));
+        }
+        (Some(true), None) => "strict",
+        (_, kind) => kind.unwrap_or("loose"),
+    };
     let (a, b) = (known(value)?.to_string(), known(other)?.to_string());
     if a.is_empty() || b.is_empty() {
         return Err(Error::new(ErrorKind::InvalidOperation, "one of the versions to compare is empty"));
@@ -156,7 +159,13 @@ fn version(
         "loose" => loose_order(&a, &b)?,
         "strict" => strict_version(&a)?.cmp(&strict_version(&b)?),
         "semver" | "semantic" => semantic(&a)?.cmp_precedence(&semantic(&b)?),
-        _ => return Err(Error::new(ErrorKind::InvalidOperation, "version_type must be loose, strict or semver")),
+        "pep440" => of_python(&a)?.cmp(&of_python(&b)?),
+        _ => {
+            return Err(Error::new(
+                ErrorKind::InvalidOperation,
+                "version_type must be loose, strict, semver or pep440",
+            ));
+        }
     };
     options.assert_all_used()?;
     match operator {
@@ -173,6 +182,10 @@ fn version(
 fn semantic(text: &str) -> Result<semver::Version, Error> {
     let bad = |_| Error::new(ErrorKind::InvalidOperation, "not a semantic version such as 2.1.0-rc.1");
     semver::Version::parse(text).map_err(bad)
+}
+
+fn of_python(text: &str) -> Result<pep440_rs::Version, Error> {
+    text.parse().map_err(|_| Error::new(ErrorKind::InvalidOperation, "not a version of Python, such as 2.1.0rc1"))
 }
 
 /// A part of a loose version: `1.10rc2` has the parts 1, 10, rc and 2.

@@ -6,7 +6,7 @@ use minijinja::value::{Kwargs, Rest, Value, ValueKind};
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, State, UndefinedBehavior};
 
 use super::layout::Layout;
-use super::{changing, checks, comparing, data, filters, methods, native, questions};
+use super::{changing, checks, comparing, data, filters, methods, native, questions, secrets, yaml};
 
 /// The engine of all templates but those that set a layout of their own, or include files.
 pub(super) static ENGINE: LazyLock<Environment<'static>> = LazyLock::new(environment);
@@ -42,6 +42,8 @@ pub(super) fn environment() -> Environment<'static> {
     questions::add(&mut env);
     changing::add(&mut env);
     filters::add(&mut env);
+    secrets::add(&mut env);
+    yaml::add(&mut env);
     checks::add(&mut env);
     comparing::add(&mut env);
     env

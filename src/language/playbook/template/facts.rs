@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::tokens::{Kind, Token};
+use super::tokens::{Kind, Token, chain};
 
 /// The prefix of facts that are variables of their own.
 const PREFIX: &str = "ansible_";
@@ -152,7 +152,7 @@ pub struct FactUse {
     pub(crate) range: Range<usize>,
     /// Whether `setup` gathers it.
     pub is_gathered: bool,
-    /// Whether the text asks for it with `get`, which returns nothing for a fact that is missing.
+    /// Whether the text asks for it with `get`, which returns nothing for a fact that is missing, or takes it from another variable.
     pub(crate) is_optional: bool,
 }
 
@@ -172,13 +172,15 @@ fn one(cut: &[Token<'_>], at: usize) -> Option<FactUse> {
         _ => return None,
     };
     let after = if token.kind == Kind::Text { at + 2 } else { at + 1 };
+    // `result.ansible_facts` is a part of something else, which may or may not be the variables of a host.
+    let is_part = (before == "." || token.kind == Kind::Text) && !is_of_host(cut, after - 1);
     if name != ALL {
         // A name before `=` or `:` is that of an argument or a key.
         let is_used = !matches!(word(at + 1), "=" | ":") && before != "|";
         let fact = name.strip_prefix(PREFIX).filter(|_| is_used)?;
         let is_gathered = is_fact(fact) || OF_INTERFACES.contains(&entry(cut, after).0);
         let (written, range) = (name.to_owned(), token.range.clone());
-        let found = FactUse { written, fact: fact.to_owned(), range, is_gathered, is_optional: false };
+        let found = FactUse { written, fact: fact.to_owned(), range, is_gathered, is_optional: is_part };
         return Some(found).filter(|_| is_gathered);
     }
     let is_optional = (word(after), word(after + 1), word(after + 2)) == (".", "get", "(");
@@ -193,7 +195,12 @@ fn one(cut: &[Token<'_>], at: usize) -> Option<FactUse> {
     };
     let end = cut.get(after + 1).map_or(token.range.end, |token| token.range.end);
     let (written, range) = (format!("{ALL}.{fact}"), token.range.start..end);
-    Some(FactUse { written, fact: fact.to_owned(), range, is_gathered, is_optional })
+    Some(FactUse { written, fact: fact.to_owned(), range, is_gathered, is_optional: is_optional || is_part })
+}
+
+/// Whether the chain that ends at a token begins with `hostvars` or `vars`.
+fn is_of_host(cut: &[Token<'_>], last: usize) -> bool {
+    cut.get(chain(cut, last).1).is_some_and(|root| matches!(root.text, "hostvars" | "vars"))
 }
 
 /// Returns the entry of a dictionary that is named from a token on, as in `.name` or `['name']`, and the number of its tokens.

@@ -40,6 +40,12 @@ impl Failure {
         self
     }
 
+    /// Whether the result of a lookup is reported as undefined.
+    pub(super) fn is_of_lookup(&self) -> bool {
+        self.sort == Sort::Undefined
+            && ["lookup(", "query(", "`q("].iter().any(|call| self.problem.message.contains(call))
+    }
+
     /// Turns the failure into an error that carries it through the engine.
     pub(super) fn into_error(self) -> Error {
         Error::new(ErrorKind::InvalidOperation, "a variable could not be rendered").with_source(self)

@@ -173,7 +173,9 @@ fn is_beyond(error: &Error) -> bool {
     match error.kind() {
         ErrorKind::SyntaxError | ErrorKind::TooManyArguments => true,
         ErrorKind::UnknownMethod => !detail.starts_with("undefined "),
-        ErrorKind::InvalidOperation => ["% operator", "conversion type"].iter().any(|what| detail.contains(what)),
+        ErrorKind::InvalidOperation => {
+            ["% operator", "conversion type", "is not one of sha512"].iter().any(|what| detail.contains(what))
+        }
         _ => false,
     }
 }
@@ -191,7 +193,7 @@ fn carried(error: &Error) -> Option<&Failure> {
 }
 
 /// Adds the place that led to a failure, unless it already has one.
-fn with_use(mut failure: Failure, place: &Place) -> Failure {
+pub(super) fn with_use(mut failure: Failure, place: &Place) -> Failure {
     if failure.problem.related.is_none() {
         failure.problem.related = Some((place.clone(), "used here".to_owned()));
     }
@@ -245,6 +247,11 @@ fn spent(place: &Place) -> Problem {
         .help("a template may take 500,000 steps and produce 16 MiB; is there an endless loop?")
 }
 
+fn is_division_by_zero(detail: &str) -> bool {
+    let operation = detail.strip_prefix("unable to calculate ").unwrap_or_default();
+    matches!(operation.split(' ').collect::<Vec<_>>()[..], [_, "/" | "//" | "%", "0" | "0.0" | "False"])
+}
+
 fn other(error: &Error, place: &Place) -> Problem {
     let detail = error.detail().unwrap_or_default();
     let message = match error.kind() {
@@ -255,6 +262,7 @@ fn other(error: &Error, place: &Place) -> Problem {
         ErrorKind::UnknownFilter | ErrorKind::UnknownTest | ErrorKind::UnknownFunction | ErrorKind::UnknownMethod => {
             format!("not available in templates: {detail}")
         }
+        ErrorKind::InvalidOperation if is_division_by_zero(detail) => "division by zero".to_owned(),
         ErrorKind::InvalidOperation if !detail.is_empty() => detail.to_owned(),
         kind if detail.is_empty() => format!("template: {kind}"),
         kind => format!("{kind}: {detail}"),

@@ -3,6 +3,7 @@
 mod answers;
 pub(super) mod handover;
 mod holes;
+mod lazily;
 
 use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
@@ -14,20 +15,23 @@ use minijinja::Environment;
 use minijinja::value::Value;
 
 use super::changing::changing_variable;
-use super::data::{Omit, from_json, is_omit, map};
+use super::data::{Omit, from_kept, from_node, from_plain, is_omit, map};
 use super::failure::{Failure, Sort};
-use super::fault::{Circumstances, Spot, tell, undefined, undefined_part};
+use super::fault::{Circumstances, Spot, tell, undefined, undefined_part, with_use};
 use super::includes::Shelf;
-use super::layout::Layout;
+use super::layout::{HEADER, Layout};
 use super::lookups::{self, Call};
 use super::missing;
 use super::native::{self, Filled};
 use super::output::{Capped, OUTPUT};
+use super::owned::Owned;
 use super::plain::Part;
 use super::questions::{self, Question, Questions};
 use super::reading::{self, Reading, is_usual};
+use super::rendering::{self, Owner, Renderer as _};
 use super::rewriting::Manner;
 use super::scope::{Scope, Variable};
+use super::shared::Shared;
 use super::tokens::{is_template, single_expression};
 use crate::inventory::{Entry, Node, NodeValue, Place, Problem};
 use handover::refusal;
@@ -70,12 +74,32 @@ pub(super) struct Frame<'a> {
     known: RefCell<HashMap<String, Outcome>>,
     open: RefCell<Vec<String>>,
     renderings: Cell<usize>,
+    shared: Option<&'a Shared>,
+    /// Whether a value has been made whose parts are rendered when they are used.
+    is_lazy: Cell<bool>,
+    /// The first failure of such a part that the current template has used.
+    met: RefCell<Option<Failure>>,
 }
 
 impl<'a> Frame<'a> {
     pub(super) fn new(env: &'a Environment<'static>, scope: &'a dyn Scope) -> Self {
-        let (known, open) = (RefCell::default(), RefCell::default());
-        Self { env, scope, beside: None, blocks: (true, false), known, open, renderings: Cell::new(0) }
+        Self {
+            env,
+            scope,
+            beside: None,
+            blocks: (true, false),
+            known: RefCell::default(),
+            open: RefCell::default(),
+            renderings: Cell::new(0),
+            shared: None,
+            is_lazy: Cell::new(false),
+            met: RefCell::default(),
+        }
+    }
+
+    /// Returns a frame that knows the secrets of a run, and can warn.
+    pub(super) fn sharing(self, shared: &'a Shared) -> Self {
+        Self { shared: Some(shared), ..self }
     }
 
     /// Sets the white space around blocks, as the engine has it.
@@ -89,22 +113,25 @@ impl<'a> Frame<'a> {
     }
 
     /// Creates a frame for a template file that a variable of this frame needs; both share one budget.
-    fn within<'b>(&self, env: &'b Environment<'static>, scope: &'b dyn Scope) -> Frame<'b> {
+    fn within<'b>(&'b self, env: &'b Environment<'static>, scope: &'b dyn Scope) -> Frame<'b> {
         let open = RefCell::new(self.open.borrow().clone());
-        Frame { open, renderings: Cell::new(self.renderings.get()), ..Frame::new(env, scope) }
+        Frame { open, renderings: Cell::new(self.renderings.get()), shared: self.shared, ..Frame::new(env, scope) }
     }
 
     /// Renders everything in a node, and removes `omit` from mappings and lists.
     pub(super) fn node(&self, node: &Node) -> Result<Value, Failure> {
-        if node.tag.as_deref() == Some("!unsafe") {
-            return Ok(from_json(&node.to_json()));
+        if node.tag.as_deref() == Some("!binary") {
+            self.warn(format!("{}: `!!binary` is read as text, so bytes that are not UTF-8 are replaced", node.place));
+        }
+        if matches!(node.tag.as_deref(), Some("!unsafe" | "!binary")) {
+            return Ok(from_node(node));
         }
         if node.tag.as_deref() == Some("!vault") {
             // The encrypted bytes are not the value that the operator means, so they must never reach a file or a command.
             return Err(Failure::new(Sort::Other, encrypted(&node.place)));
         }
         match &node.value {
-            NodeValue::String(text, _) => self.text(text, &node.place),
+            NodeValue::String(text, _) if is_template(text) || text.starts_with(HEADER) => self.text(text, &node.place),
             NodeValue::Sequence(items) => {
                 let mut rendered = Vec::with_capacity(items.len());
                 for item in items {
@@ -114,25 +141,50 @@ impl<'a> Frame<'a> {
                 Ok(Value::from(rendered))
             }
             NodeValue::Mapping(entries) => self.mapping(entries),
-            _ => Ok(from_json(&node.to_json())),
+            _ => Ok(from_plain(node)),
         }
     }
 
     fn mapping(&self, entries: &[Entry]) -> Result<Value, Failure> {
         let mut rendered = Vec::with_capacity(entries.len());
         for entry in entries {
-            let key = self.text(&entry.key, &entry.key_place)?;
+            let key = self.key(entry)?;
             let value = self.node(&entry.value)?;
             if !is_omit(&value) {
-                let key = key.as_str().map_or_else(|| key.to_string(), str::to_owned);
-                rendered.push((Value::from(key), value));
+                rendered.push((key, value));
             }
         }
         Ok(map(rendered))
     }
 
+    /// Renders a key, which is always text.
+    fn key(&self, entry: &Entry) -> Result<Value, Failure> {
+        // A key that was written nowhere is data, such as a fact that was merged into a variable.
+        if entry.key_place.source.text.is_empty() {
+            return Ok(Value::from(entry.key.as_str()));
+        }
+        let key = self.text(&entry.key, &entry.key_place)?;
+        if key.as_str().is_some() { Ok(key) } else { self.using(|| Value::from(key.to_string())) }
+    }
+
+    /// Renders a text that sets its own layout in its first line.
+    fn with_header(&self, text: &str, place: &Place) -> Result<Value, Failure> {
+        let wrong = |what| Failure::new(Sort::Other, Problem::new(place, what));
+        let (layout, body) = Layout::from_header(text).map_err(wrong)?;
+        let mut env = self.env.clone();
+        layout.apply(&mut env);
+        let frame = self.within(&env, self.scope).laid_out(&layout);
+        let value =
+            frame.filled(&layout.usual(body), place, true).and_then(|filled| frame.settled(filled.into_value()));
+        self.renderings.set(frame.renderings.get());
+        value
+    }
+
     /// Renders a scalar; what outputs a single value keeps its type, anything else becomes text.
     fn text(&self, text: &str, place: &Place) -> Result<Value, Failure> {
+        if text.starts_with(HEADER) {
+            return self.with_header(text, place);
+        }
         if !is_template(text) {
             return Ok(Value::from(text));
         }
@@ -167,7 +219,7 @@ impl<'a> Frame<'a> {
         {
             return Ok(value);
         }
-        let value = self.with_context(&reading, |env, context, seen| {
+        let value = self.with_context(&reading, spot.place, |env, context, seen| {
             let form = reading.form(Manner { literal: spot.literal, changing: seen.changing });
             let value = form.evaluated(env, context).map_err(|e| tell(&e, &form.rewritten, spot, seen))?;
             if value.is_undefined() {
@@ -189,7 +241,7 @@ impl<'a> Frame<'a> {
             return Ok(Filled::Text(joined));
         }
         let spot = Spot { place, whole: text, offset: 0, literal };
-        let filled = self.with_context(&reading, |env, context, seen| {
+        let filled = self.with_context(&reading, spot.place, |env, context, seen| {
             let form = reading.form(Manner { literal, changing: seen.changing });
             let filled = native::filled(reading.is_always_text, || {
                 let mut output = Capped { bytes: Vec::new() };
@@ -235,22 +287,28 @@ impl<'a> Frame<'a> {
     fn with_context<T>(
         &self,
         reading: &Reading,
+        place: &Place,
         act: impl Fn(&Environment<'static>, Value, &Circumstances<'_>) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
+        let questions = reading.may_ask.then(|| Questions::new(self.scope.folders()));
+        let act = |env: &Environment<'static>, context: Value, seen: &Circumstances<'_>| {
+            match rendering::with(self, || act(env, context, seen)) {
+                (result, None) => result,
+                // To explain an undefined value, parts are evaluated that the template may not use.
+                (Err(failure), Some(_)) if failure.sort == Sort::Undefined => Err(failure),
+                (_, Some(met)) => {
+                    // A lookup must not run with what the engine has made of a failed value.
+                    questions.as_ref().and_then(|questions| questions.take());
+                    Err(with_use(met, place))
+                }
+            }
+        };
         let mut wanted = Cow::Borrowed(&reading.names);
         let mut changing = reading.changes;
-        let questions = reading.may_ask.then(|| Questions::new(self.scope.folders()));
         let shelf = reading.names_files.then(|| Shelf::new(self.shelves()));
         loop {
-            let (mut defined, unrendered) = self.variables(&wanted);
-            if changing {
-                defined.iter_mut().for_each(|(name, value)| {
-                    // No template changes the variables of all hosts, and they are many.
-                    if name != "hostvars" {
-                        *value = changing_variable(value);
-                    }
-                });
-            }
+            let (mut defined, unrendered) = self.variables(&wanted, changing);
+            self.leave_encrypted(&reading.left_encrypted, &mut defined);
             let seen = Circumstances {
                 scope: self.scope,
                 defined: &defined,
@@ -274,19 +332,31 @@ impl<'a> Frame<'a> {
                 Some(Question::Changing) => changing = true,
                 Some(Question::Lookup { key, name, terms, options }) => {
                     let call = Call { terms: &terms, options: &options, around: self };
-                    questions.answer(key, lookups::run(&name, &call));
+                    questions.answer(key, self.using(|| lookups::run(&name, &call))?);
                 }
-                None => return result,
+                None => {
+                    let cause = |failure: &Failure| questions.why_undefined().filter(|_| failure.is_of_lookup());
+                    return result.map_err(|failure| cause(&failure).map_or(failure, |cause| with_use(cause, place)));
+                }
             }
         }
     }
 
     /// Returns the variables with these names that could be rendered, and why others could not.
-    fn variables(&self, wanted: &BTreeSet<String>) -> (Named<Value>, Named<Failure>) {
+    ///
+    /// With `changing`, they are copies that the template can change.
+    fn variables(&self, wanted: &BTreeSet<String>, changing: bool) -> (Named<Value>, Named<Failure>) {
         let mut defined = Vec::new();
         let mut unrendered = Vec::new();
         for name in wanted {
-            match self.variable(name) {
+            let outcome = match self.variable(name) {
+                // No template changes the variables of all hosts, and they are many.
+                Outcome::Value(value) if changing && Owned::owner_of(&value).is_none() => {
+                    self.settled(value).map_or_else(Outcome::Failed, |value| Outcome::Value(changing_variable(&value)))
+                }
+                outcome => outcome,
+            };
+            match outcome {
                 Outcome::Missing => {}
                 Outcome::Value(value) => defined.push((name.clone(), value)),
                 // Leave it out, so that `default` and `is defined` see an undefined name, as in Ansible.
@@ -295,6 +365,17 @@ impl<'a> Frame<'a> {
             }
         }
         (defined, unrendered)
+    }
+
+    /// Gives the variables with these names their encrypted text, if no password of the run opens it.
+    fn leave_encrypted(&self, names: &BTreeSet<String>, defined: &mut Named<Value>) {
+        for (name, value) in defined.iter_mut().filter(|(name, _)| names.contains(name)) {
+            if let Some(Variable::Source(node)) = self.scope.get(name)
+                && node.tag.as_deref() == Some("!vault")
+            {
+                *value = Value::from(node.as_str());
+            }
+        }
     }
 
     /// Returns the folders in which included files are searched for.
@@ -316,8 +397,12 @@ impl<'a> Frame<'a> {
         }
         let outcome = match self.scope.get(name) {
             None if name == "omit" => Outcome::Value(Value::from_object(Omit)),
+            None if name == "vars" => {
+                self.is_lazy.set(true);
+                Outcome::Value(Owned::by(Owner::Task))
+            }
             None => Outcome::Missing,
-            Some(Variable::Data(json)) => Outcome::Value(from_json(&json)),
+            Some(Variable::Data(json)) => Outcome::Value(from_kept(&json)),
             Some(Variable::Ready(ready)) => Outcome::Value(ready.0),
             Some(Variable::Source(node)) => match self.source(name, &node) {
                 Ok(value) => Outcome::Value(value),
@@ -333,18 +418,28 @@ impl<'a> Frame<'a> {
 
     /// Renders a variable as the operator wrote it.
     fn source(&self, name: &str, node: &Node) -> Result<Value, Failure> {
+        self.renderings.set(self.renderings.get() + 1);
+        self.opened(name, &node.place, || self.lazily(name, node))
+    }
+
+    /// Renders a variable or a part of one, unless that is being rendered already, or is nested too deeply.
+    fn opened(
+        &self,
+        name: &str,
+        place: &Place,
+        render: impl FnOnce() -> Result<Value, Failure>,
+    ) -> Result<Value, Failure> {
         if let Some(way) = self.way_back_to(name) {
             let message = format!("variables that need each other: {way}");
-            return Err(Failure::new(Sort::Cycle, Problem::new(&node.place, message)));
+            return Err(Failure::new(Sort::Cycle, Problem::new(place, message)));
         }
-        self.renderings.set(self.renderings.get() + 1);
         if self.open.borrow().len() >= DEPTH || self.renderings.get() > RENDERINGS {
             let message = format!("`{name}` is nested too deeply in other variables");
             let help = format!("variables may be nested {DEPTH} deep, and a template may use {RENDERINGS} in all");
-            return Err(Failure::new(Sort::Cycle, Problem::new(&node.place, message).help(help)));
+            return Err(Failure::new(Sort::Cycle, Problem::new(place, message).help(help)));
         }
         self.open.borrow_mut().push(name.to_owned());
-        let value = self.node(node);
+        let value = render();
         self.open.borrow_mut().pop();
         value
     }

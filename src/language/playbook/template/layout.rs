@@ -13,7 +13,16 @@ pub(super) struct Layout {
     keep_trailing_newline: bool,
     /// The beginnings and ends of variables, blocks and comments.
     delimiters: [(String, String); 3],
+    /// What begins a line that is a statement; empty if there are no such lines.
+    line_statement_prefix: String,
+    /// What begins a comment that ends with its line; empty if there are no such comments.
+    line_comment_prefix: String,
+    /// What ends the lines of the template's own text, if not a line feed.
+    newline_sequence: Option<String>,
 }
+
+/// The start of a first line that sets options.
+pub(super) const HEADER: &str = "#jinja2:";
 
 /// Jinja's own delimiters.
 const USUAL: [(&str, &str); 3] = [("{{", "}}"), ("{%", "%}"), ("{#", "#}")];
@@ -29,7 +38,15 @@ impl Default for Layout {
     /// Returns what ansible-core uses for templates and for text in playbooks (`_internal/_templating`, 2.19).
     fn default() -> Self {
         let delimiters = USUAL.map(|(begin, end)| (begin.to_owned(), end.to_owned()));
-        Self { trim_blocks: true, lstrip_blocks: false, keep_trailing_newline: false, delimiters }
+        Self {
+            trim_blocks: true,
+            lstrip_blocks: false,
+            keep_trailing_newline: false,
+            delimiters,
+            line_statement_prefix: String::new(),
+            line_comment_prefix: String::new(),
+            newline_sequence: None,
+        }
     }
 }
 
@@ -37,14 +54,24 @@ impl Layout {
     /// Reads the layout from the header of a template, and returns it with the rest of the template.
     pub(super) fn from_header(text: &str) -> Result<(Self, &str), String> {
         let mut layout = Self::default();
-        let Some(rest) = text.strip_prefix("#jinja2:") else { return Ok((layout, text)) };
+        let Some(rest) = text.strip_prefix(HEADER) else { return Ok((layout, text)) };
         let (options, body) = rest.split_once('\n').unwrap_or((rest, ""));
         for option in options.split(',').map(str::trim).filter(|option| !option.is_empty()) {
             let (name, value) = option.split_once(':').unwrap_or((option, ""));
-            let value = value.trim().trim_matches(['\'', '"']);
+            let value = value.trim();
+            let value = if value == "None" { "" } else { value.trim_matches(['\'', '"']) };
             layout.set(name.trim(), value)?;
         }
         Ok((layout, body))
+    }
+
+    /// Returns a template with options in its first line. Those that it sets itself take precedence.
+    pub(super) fn with_options(options: &str, text: &str) -> String {
+        match text.strip_prefix(HEADER) {
+            _ if options.is_empty() => text.to_owned(),
+            Some(rest) => format!("{HEADER} {options},{rest}"),
+            None => format!("{HEADER} {options}\n{text}"),
+        }
     }
 
     fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
@@ -62,10 +89,15 @@ impl Layout {
             ("trim_blocks", Some(yes)) => self.trim_blocks = yes,
             ("lstrip_blocks", Some(yes)) => self.lstrip_blocks = yes,
             ("keep_trailing_newline", Some(yes)) => self.keep_trailing_newline = yes,
+            ("line_statement_prefix", _) => value.clone_into(&mut self.line_statement_prefix),
+            ("line_comment_prefix", _) => value.clone_into(&mut self.line_comment_prefix),
+            ("newline_sequence", _) if matches!(value, "\\n" | "\\r" | "\\r\\n") => {
+                self.newline_sequence = Some(value.replace("\\r", "\r").replace("\\n", "\n")).filter(|end| end != "\n");
+            }
             _ => {
                 return Err(format!(
-                    "`#jinja2:` takes trim_blocks, lstrip_blocks and keep_trailing_newline, each True or False, and \
-                     delimiters such as variable_start_string, not `{name}`"
+                    "`#jinja2:` takes trim_blocks, lstrip_blocks and keep_trailing_newline, each True or False, \
+                     newline_sequence, the prefixes of line statements and comments, and delimiters such as variable_start_string, not `{name}`"
                 ));
             }
         }
@@ -104,14 +136,17 @@ impl Layout {
 
     /// Returns a template with Jinja's own delimiters instead of others.
     pub(super) fn usual<'t>(&self, template: &'t str) -> Cow<'t, str> {
-        if self.delimiters == Self::default().delimiters {
+        let has_lines = !self.line_statement_prefix.is_empty() || !self.line_comment_prefix.is_empty();
+        if !has_lines && self.delimiters == Self::default().delimiters {
             return Cow::Borrowed(template);
         }
         let mut made = String::with_capacity(template.len());
         let mut rest = template;
         while let Some(first) = rest.chars().next() {
             let own = self.delimiters.iter().zip(USUAL).find(|((begin, _), _)| rest.starts_with(begin.as_str()));
-            if let Some(((begin, end), (usual_begin, usual_end))) = own {
+            if let Some(behind) = self.line(rest, &mut made) {
+                rest = behind;
+            } else if let Some(((begin, end), (usual_begin, usual_end))) = own {
                 rest = rest.get(begin.len()..).unwrap_or_default();
                 let is_comment = usual_begin == "{#";
                 let at = if is_comment { rest.find(end.as_str()).unwrap_or(rest.len()) } else { end_of(rest, end) };
@@ -127,6 +162,32 @@ impl Layout {
             }
         }
         Cow::Owned(made)
+    }
+
+    /// Converts the line statement or line comment at the start of `rest`, if there is one, and returns what follows it.
+    fn line<'t>(&self, rest: &'t str, made: &mut String) -> Option<&'t str> {
+        let text = rest.trim_start_matches([' ', '\t']);
+        let behind = |prefix: &str| text.strip_prefix(prefix).filter(|_| !prefix.is_empty());
+        let statement = behind(&self.line_statement_prefix)
+            .filter(|_| made.is_empty() || made.ends_with('\n') || made.ends_with("\n+%}"));
+        // If one prefix starts with the other, the longer one counts.
+        if let Some(comment) = behind(&self.line_comment_prefix)
+            && statement.is_none_or(|statement| statement.len() > comment.len())
+        {
+            return comment.get(comment.find('\n').unwrap_or(comment.len())..);
+        }
+        let (statement, rest) = statement.map(|line| line.split_once('\n').unwrap_or((line, "")))?;
+        // The line feed stays inside the tag, so that the lines keep their numbers.
+        made.extend(["{% ", statement.trim().trim_end_matches(':'), "\n+%}"]);
+        Some(rest)
+    }
+
+    /// Gives a rendered text the line ends that the first line asks for.
+    pub(super) fn with_line_ends(&self, text: String) -> String {
+        match &self.newline_sequence {
+            Some(end) => text.replace("\r\n", "\n").replace('\n', end),
+            None => text,
+        }
     }
 }
 

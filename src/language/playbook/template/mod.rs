@@ -2,6 +2,7 @@
 //!
 //! Lookups read files and run programs of the control machine, as in Ansible.
 
+mod about;
 mod chance;
 mod changing;
 mod checks;
@@ -15,20 +16,25 @@ mod filters;
 mod frame;
 mod includes;
 mod layout;
+mod lazy;
 mod lookups;
 mod methods;
 mod missing;
 mod native;
 mod needs;
 mod output;
+mod owned;
 mod paper;
 mod parts;
 mod plain;
 mod plugins;
 mod questions;
 mod reading;
+mod rendering;
 mod rewriting;
 mod scope;
+mod secrets;
+mod shared;
 mod strange;
 mod tokens;
 mod unrendered;
@@ -46,16 +52,18 @@ use minijinja::Environment;
 use minijinja::value::{Value as Raw, ValueKind};
 use serde_json::{Map, Value};
 
+#[doc(hidden)]
+pub use self::about::About;
 pub use self::data::EngineValue;
 #[expect(deprecated, reason = "the former name stays")]
 pub use self::data::Ready;
-use self::data::{is_omit, to_json};
+use self::data::{Times, is_omit, to_json_with};
 #[doc(hidden)]
 pub use self::facts::is_fact;
 #[doc(hidden)]
 pub use self::facts::{FactUse, GATHERED};
 use self::failure::{Failure, Sort};
-use self::fault::Spot;
+use self::fault::{Spot, with_use};
 #[doc(hidden)]
 pub use self::filters::json_text;
 use self::frame::{Beside, Frame};
@@ -63,12 +71,12 @@ use self::layout::Layout;
 use self::lookups::Call;
 #[doc(hidden)]
 pub use self::lookups::text_of;
-use self::native::Filled;
 #[doc(hidden)]
 pub use self::reading::NamesIn;
 use self::rewriting::Manner;
 use self::scope::OnPaper;
 pub use self::scope::{Scope, Variable};
+use self::shared::Shared;
 pub use self::tokens::is_template;
 #[doc(hidden)]
 pub use self::unrendered::unrendered;
@@ -115,7 +123,7 @@ impl Verdict {
 #[derive(Debug)]
 pub struct Templates {
     env: &'static Environment<'static>,
-    vault: Vault,
+    shared: Shared,
     ansible: Ansible,
 }
 
@@ -129,13 +137,13 @@ impl Templates {
     /// Creates an engine with all filters, tests and functions.
     #[must_use]
     pub fn new() -> Self {
-        Self { env: &engine::ENGINE, vault: Vault::default(), ansible: Ansible::default() }
+        Self { env: &engine::ENGINE, shared: Shared::default(), ansible: Ansible::default() }
     }
 
     /// Sets the vault that decrypts the values of [`Templates::value`].
     #[must_use]
     pub fn with_vault(mut self, vault: Vault) -> Self {
-        self.vault = vault;
+        self.shared.vault = vault;
         self
     }
 
@@ -155,7 +163,17 @@ impl Templates {
     /// Returns the vault, for files that a task reads.
     #[must_use]
     pub fn vault(&self) -> &Vault {
-        &self.vault
+        &self.shared.vault
+    }
+
+    /// Removes and returns the warnings that templates and lookups have noted.
+    #[doc(hidden)]
+    pub fn take_warnings(&self) -> Vec<String> {
+        self.shared.take_warnings()
+    }
+
+    fn frame<'f>(&'f self, scope: &'f dyn Scope) -> Frame<'f> {
+        Frame::new(self.env, scope).sharing(&self.shared)
     }
 
     /// Returns whether all expressions hold; evaluates them in order, up to the first that does not.
@@ -175,7 +193,7 @@ impl Templates {
     /// # Errors
     /// Those of [`Templates::holds`], and a text that says "no" as a part of a condition, as in `not x`: Jinja would take it for true.
     pub fn judge(&self, conditions: &[Expression], scope: &dyn Scope) -> Result<Verdict, Problem> {
-        let frame = Frame::new(self.env, scope);
+        let frame = self.frame(scope);
         let mut verdict = Verdict { unmet: None, loose: Vec::new() };
         for (index, condition) in conditions.iter().enumerate() {
             no_false_text(&frame, condition)?;
@@ -185,7 +203,7 @@ impl Templates {
             }
             let holds = match value.as_str() {
                 Some(text) => crate::inventory::truth(text).unwrap_or(!text.is_empty()),
-                None => value.is_true(),
+                None => frame.using(|| value.is_true()).map_err(problem)?,
             };
             if !holds {
                 verdict.unmet = Some(index);
@@ -200,11 +218,10 @@ impl Templates {
     /// # Errors
     /// Those of [`Templates::holds`].
     pub fn evaluate(&self, expression: &Expression, scope: &dyn Scope) -> Result<Value, Problem> {
-        let frame = Frame::new(self.env, scope);
+        let frame = self.frame(scope);
         let value = self::expression(&frame, expression).map_err(problem)?;
         let Expression { place, text } = expression;
-        json(&value, place)
-            .map_err(|vague| frame.undefined_in_text(text, place, !is_template(text)).map_or(vague, problem))
+        json(&frame, &value, place, Times::Printed, || frame.undefined_in_text(text, place, !is_template(text)))
     }
 
     /// Returns the value of a node with all its templates rendered, including those in keys of mappings.
@@ -216,10 +233,41 @@ impl Templates {
     /// # Errors
     /// Those of [`Templates::holds`].
     pub fn value(&self, node: &Node, scope: &dyn Scope) -> Result<Value, Problem> {
-        let frame = Frame::new(self.env, scope);
-        let node = self.vault.opened(node);
+        self.data(node, scope, Times::Printed)
+    }
+
+    /// Returns the arguments of a module like [`Templates::value`]. A date with a time is written as ISO 8601 has it.
+    ///
+    /// # Errors
+    /// Those of [`Templates::holds`].
+    #[doc(hidden)]
+    pub fn arguments(&self, node: &Node, scope: &dyn Scope) -> Result<Value, Problem> {
+        self.data(node, scope, Times::Iso)
+    }
+
+    /// Returns the value of a node like [`Templates::value`], without the items and entries that need an undefined variable.
+    ///
+    /// # Errors
+    /// Those of [`Templates::holds`].
+    #[doc(hidden)]
+    pub fn defined_parts(&self, node: &Node, scope: &dyn Scope) -> Result<Value, Problem> {
+        let frame = self.frame(scope);
+        let value = frame.without_undefined(&self.shared.vault.opened(node)).map_err(problem)?;
+        json(&frame, &value, &node.place, Times::Printed, || None)
+    }
+
+    fn data(&self, node: &Node, scope: &dyn Scope, times: Times) -> Result<Value, Problem> {
+        let frame = self.frame(scope);
+        let node = self.shared.vault.opened(node);
         let value = frame.node(&node).map_err(problem)?;
-        json(&value, &node.place).map_err(|vague| frame.undefined_in(&node).map_or(vague, problem))
+        json(&frame, &value, &node.place, times, || frame.undefined_in(&node))
+    }
+
+    /// Converts a variable to data. Unlike [`EngineValue::to_data`], this fills `hostvars`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn to_data(&self, value: &EngineValue, scope: &dyn Scope) -> Value {
+        self.frame(scope).using(|| value.to_data()).unwrap_or_default()
     }
 
     /// Renders the templates in a text; the result is always text.
@@ -230,7 +278,7 @@ impl Templates {
     /// # Errors
     /// Those of [`Templates::holds`].
     pub fn text(&self, text: &str, place: &Place, scope: &dyn Scope) -> Result<String, Problem> {
-        Frame::new(self.env, scope).filled(text, place, true).map(Filled::into_text).map_err(problem)
+        filled_text(&self.frame(scope), text, place, true)
     }
 
     /// Renders the text of a template file; `place` is the whole file.
@@ -244,14 +292,13 @@ impl Templates {
         let (layout, body) = Layout::from_header(text).map_err(|what| Problem::new(place, what))?;
         let beside = place.source.name.parent().map(|folder| Beside::Last(folder.to_path_buf()));
         if layout == Layout::default() {
-            let frame = Frame::new(self.env, scope).beside(beside);
-            return frame.filled(body, place, false).map(Filled::into_text).map_err(problem);
+            let frame = self.frame(scope).beside(beside);
+            return filled_text(&frame, body, place, false);
         }
         let mut env = self.env.clone();
         layout.apply(&mut env);
-        let frame = Frame::new(&env, scope).beside(beside).laid_out(&layout);
-        let filled = frame.filled(&layout.usual(body), place, false);
-        filled.map(Filled::into_text).map_err(problem)
+        let frame = Frame::new(&env, scope).sharing(&self.shared).beside(beside).laid_out(&layout);
+        filled_text(&frame, &layout.usual(body), place, false).map(|text| layout.with_line_ends(text))
     }
 
     /// Looks something up, as `lookup` in templates and the loops `with_NAME` do.
@@ -268,9 +315,10 @@ impl Templates {
         options: &Map<String, Value>,
         scope: &dyn Scope,
     ) -> Result<Vec<Value>, LookupError> {
-        let frame = Frame::new(self.env, scope);
+        let frame = self.frame(scope);
         let call = Call { terms, options, around: &frame };
-        lookups::run(name, &call).map_err(|trouble| LookupError(trouble.to_string()))
+        let found = frame.using(|| lookups::run(name, &call)).map_err(|failure| LookupError(failure.to_string()))?;
+        found.map_err(|trouble| LookupError(trouble.to_string()))
     }
 
     /// Returns whether there is a lookup with that name, or the nearest one: "did you mean".
@@ -303,6 +351,13 @@ impl Templates {
     /// An unknown option in the first line.
     pub fn usual_delimiters(text: &str) -> Result<Cow<'_, str>, String> {
         Layout::usual_file(text)
+    }
+
+    /// Returns a template file with these options in its first line. Those that it sets itself take precedence.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_options(options: &str, text: &str) -> String {
+        Layout::with_options(options, text)
     }
 
     /// The former form of [`Templates::faults_in`]: `bare` means an expression, and `file` a template file.
@@ -338,6 +393,9 @@ impl Templates {
     }
 
     fn all_faults(&self, text: &str, place: &Place, kind: TextKind) -> Vec<Problem> {
+        if kind == TextKind::Value && text.starts_with(layout::HEADER) {
+            return self.check_file(text, place).err().into_iter().collect();
+        }
         let bare = kind == TextKind::Expression;
         let inner = if bare { tokens::single_expression(text) } else { None }.unwrap_or(0..text.len());
         let spot = Spot { place, whole: text, offset: inner.start, literal: kind == TextKind::Value };
@@ -372,7 +430,7 @@ impl Templates {
     /// Reports a value that can't be rendered, whatever the variables are, because something in it can't be decrypted.
     #[must_use]
     pub fn unreadable(&self, node: &Node) -> Option<Problem> {
-        self.vault.locked(node)
+        self.shared.vault.locked(node)
     }
 
     /// Returns the place where a name is first used in the text at `place`.
@@ -454,13 +512,25 @@ fn loose_kind(value: &Raw) -> Option<&'static str> {
     }
 }
 
-fn json(value: &Raw, place: &Place) -> Result<Value, Problem> {
+fn filled_text(frame: &Frame<'_>, text: &str, place: &Place, literal: bool) -> Result<String, Problem> {
+    frame.filled(text, place, literal).and_then(|filled| frame.using(|| filled.into_text())).map_err(problem)
+}
+
+/// Converts the value of a template to data. If a part of it is undefined, `hole` says which.
+fn json(
+    frame: &Frame<'_>,
+    value: &Raw,
+    place: &Place,
+    times: Times,
+    hole: impl FnOnce() -> Option<Failure>,
+) -> Result<Value, Problem> {
     if is_omit(value) {
         return Ok(Value::Null);
     }
-    to_json(value).map_err(|error| {
-        let what = error.detail().unwrap_or("part of the value is undefined").to_owned();
-        Problem::new(place, what)
+    let data = frame.using(|| to_json_with(value, times)).map_err(|failure| problem(with_use(failure, place)))?;
+    data.map_err(|error| match rendering::with(frame, hole).0 {
+        Some(failure) => problem(failure),
+        None => Problem::new(place, error.detail().unwrap_or("part of the value is undefined")),
     })
 }
 

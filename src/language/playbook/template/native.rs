@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use std::fmt;
 use std::sync::Arc;
 
-use minijinja::value::{Kwargs, Object, ObjectRepr, Value, from_args};
+use minijinja::value::{Kwargs, Object, ObjectRepr, Rest, Value, from_args};
 use minijinja::{AutoEscape, Environment, Error, Output, State, escape_formatter};
 
 use super::data::is_omit;
@@ -56,6 +56,7 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.set_formatter(write);
     env.add_function("_macro", |value: Value| Value::from_object(Macro(value)));
     env.add_function("_block", begin);
+    env.add_function("_keep", |_: Rest<Value>| ());
     env.add_filter("_native", |text: String| end(text).into_value());
 }
 
@@ -101,7 +102,8 @@ fn end(text: String) -> Filled {
 /// Returns what a template gives whose text `render` makes. What is always a text needs no notes.
 pub(super) fn filled<E>(is_always_text: bool, render: impl FnOnce() -> Result<String, E>) -> Result<Filled, E> {
     let around = OPEN.with_borrow(Vec::len);
-    let filled = if is_always_text {
+    // What a template outputs while another one is rendered is not output of that one.
+    let filled = if is_always_text && around == 0 {
         render().map(Filled::Text)
     } else {
         begin();

@@ -6,7 +6,7 @@ use minijinja::{ErrorKind, State};
 
 use super::engine::ENGINE;
 use super::lookups;
-use super::questions::names_files;
+use super::questions::{embedded, names_files};
 use super::tokens::{Kind, Token};
 use crate::ansible::{self, Ansible};
 use crate::inventory::{Place, Problem, nearest};
@@ -72,6 +72,7 @@ pub(super) const FILTERS: &[&str] = &[
     "lower",
     "mandatory",
     "map",
+    "mask_secrets",
     "max",
     "md5",
     "min",
@@ -90,6 +91,7 @@ pub(super) const FILTERS: &[&str] = &[
     "regex_findall",
     "regex_replace",
     "regex_search",
+    "register_secret",
     "reject",
     "rejectattr",
     "rekey_on_member",
@@ -127,11 +129,13 @@ pub(super) const FILTERS: &[&str] = &[
     "type_debug",
     "union",
     "unique",
+    "unvault",
     "upper",
     "urldecode",
     "urlencode",
     "urlize",
     "urlsplit",
+    "vault",
     "win_basename",
     "win_dirname",
     "win_splitdrive",
@@ -291,8 +295,18 @@ pub(super) fn foreign(cut: &[Token<'_>]) -> Vec<(Sort, String, Range<usize>)> {
 
 /// Returns whether the result of a template depends on more than its text: on files, programs, the time or chance.
 pub(super) fn looks_outside(cut: &[Token<'_>]) -> bool {
-    const FILTERS: [&str; 5] = ["fileglob", "password_hash", "random", "realpath", "shuffle"];
-    const TESTS: [&str; 13] = [
+    const FILTERS: [&str; 9] = [
+        "fileglob",
+        "mask_secrets",
+        "password_hash",
+        "random",
+        "realpath",
+        "register_secret",
+        "shuffle",
+        "unvault",
+        "vault",
+    ];
+    const TESTS: [&str; 14] = [
         "directory",
         "exists",
         "file",
@@ -305,6 +319,7 @@ pub(super) fn looks_outside(cut: &[Token<'_>]) -> bool {
         "link_exists",
         "mount",
         "same_file",
+        "vault_encrypted",
         "vaulted_file",
     ];
     let outside = |(sort, name, _): &(Sort, String, Range<usize>)| match sort {
@@ -320,7 +335,7 @@ pub(super) fn looks_outside(cut: &[Token<'_>]) -> bool {
         cut.iter().filter(|token| token.kind == Kind::Name && matches!(token.text, "lookup" | "query" | "q" | "vars"));
     let named = found.iter().filter(|(sort, ..)| *sort == Sort::Lookup).count();
     // A lookup may have a computed name.
-    names_files(cut) || found.iter().any(outside) || calls.count() > named
+    names_files(cut) || !embedded(cut).is_empty() || found.iter().any(outside) || calls.count() > named
 }
 
 /// Returns the filters, tests and lookups that the tokens name, including those named in a text literal, as in `map('upper')`.

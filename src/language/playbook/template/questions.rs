@@ -14,9 +14,10 @@ use parking_lot::Mutex;
 use serde_json::{Map, Value as Json};
 
 use super::data::{from_json, to_json};
-use super::failure::Sort;
+use super::failure::{Failure, Sort};
 use super::lookups::{self, Around, Call, Trouble};
-use super::tokens::{Kind, Token};
+use super::rendering;
+use super::tokens::{Kind, Token, is_template};
 
 /// The name under which a template finds its questions.
 pub(super) const NAME: &str = "_questions";
@@ -70,6 +71,31 @@ pub(super) fn may_ask(tokens: &[Token<'_>]) -> bool {
     tokens.iter().any(is_lookup) || names_files(tokens)
 }
 
+/// Returns the indices of the text literals with templates that are terms of a lookup, or parts of such terms. Ansible renders these too.
+pub(super) fn embedded(tokens: &[Token<'_>]) -> Vec<usize> {
+    let word = |at: Option<usize>| at.and_then(|at| tokens.get(at)).map_or("", |token| token.text);
+    // For each open bracket, whether what is in it reaches a lookup unchanged.
+    let mut reaches: Vec<bool> = Vec::new();
+    let mut found = Vec::new();
+    for (at, token) in tokens.iter().enumerate() {
+        let (before, behind) = (word(at.checked_sub(1)), word(Some(at + 1)));
+        let is_inside = reaches.last() == Some(&true);
+        let begins_item = matches!(before, "(" | "[" | "{" | "," | ":");
+        match (token.kind, token.text) {
+            (Kind::Sign, "(") if matches!(before, "lookup" | "query" | "q") => reaches.push(true),
+            (Kind::Sign, "(" | "[" | "{") => {
+                reaches.push(is_inside && (begins_item || matches!(before, "default" | "d")))
+            }
+            (Kind::Sign, ")" | "]" | "}") => drop(reaches.pop()),
+            (Kind::Text, text) if is_inside && begins_item && matches!(behind, "," | ")" | "]" | "}") => {
+                found.extend(is_template(text).then_some(at));
+            }
+            _ => {}
+        }
+    }
+    found
+}
+
 /// Returns whether a template includes, imports or extends another file.
 pub(super) fn names_files(tokens: &[Token<'_>]) -> bool {
     tokens.windows(2).any(|window| match window {
@@ -103,6 +129,14 @@ impl Questions {
         self.notes.lock().answers.entry(key).or_default().push(answer);
     }
 
+    /// Returns why a lookup gave an undefined value, if a template or a variable that it needs was undefined.
+    pub(super) fn why_undefined(&self) -> Option<Failure> {
+        self.notes.lock().answers.values().flatten().find_map(|answer| match answer {
+            Err(Trouble::Failed(failure)) if failure.sort == Sort::Undefined => Some(failure.clone()),
+            _ => None,
+        })
+    }
+
     /// Returns the answer to this call of a lookup, if it was given in an earlier attempt.
     fn answered(&self, key: &str) -> Option<Answer> {
         let mut notes = self.notes.lock();
@@ -120,7 +154,7 @@ impl Around for Questions {
     }
 }
 
-/// Adds `lookup`, `query`, `q`, the function that `vars[…]` is rewritten to, and what stands for filters and tests that only Ansible has.
+/// Adds `lookup`, `query`, `q`, the function for templates in their terms, and what stands for filters and tests that only Ansible has.
 pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter(
         "_ansible_filter",
@@ -134,7 +168,7 @@ pub(super) fn add(env: &mut Environment<'static>) {
             by_ansible(state, lookups::TEST, name, value, &more, &named).map(|answer| answer.is_true())
         },
     );
-    env.add_function("_variable", |state: &mut State<'_, '_>, name: &Value| variable(state, name));
+    env.add_function("_embedded", rendered);
     env.add_function("lookup", |state: &mut State<'_, '_>, name: &str, terms: Rest<Value>, options: Kwargs| {
         looked_up(state, name, &terms, &options, false)
     });
@@ -145,14 +179,12 @@ pub(super) fn add(env: &mut Environment<'static>) {
     }
 }
 
-/// `vars[name]`: a variable, undefined if there is none.
-fn variable(state: &State<'_, '_>, name: &Value) -> Result<Value, Error> {
-    let questions = questions_of(state)?;
-    match answer(&questions, "vars", vec![to_json(name)?], Map::new()) {
-        Err(question) => Err(questions.ask(*question)),
-        Ok(Ok(values)) => Ok(joined(&values)),
-        Ok(Err(Trouble::Failed(failure))) if failure.sort != Sort::Undefined => Err(failure.into_error()),
-        Ok(Err(_)) => Ok(Value::UNDEFINED),
+/// Renders the templates in a term of a lookup.
+fn rendered(text: &str) -> Result<Value, Error> {
+    match rendering::ask(|renderer| renderer.embedded(text)) {
+        Some(Ok(value)) => Ok(value),
+        Some(Err(failure)) if failure.sort != Sort::Undefined => Err(failure.into_error()),
+        _ => Ok(Value::UNDEFINED),
     }
 }
 
@@ -200,17 +232,22 @@ fn looked_up(
     }
     let mut options = Map::new();
     for option in named.args() {
-        options.insert(option.to_owned(), to_json(&named.get::<Value>(option)?)?);
+        match named.get::<Value>(option)? {
+            value if !value.is_undefined() => options.insert(option.to_owned(), to_json(&value)?),
+            // The default of `env` only counts if the variable is not set.
+            _ if option == "default" && lookups::short(name) == "env" => {
+                options.insert(lookups::NO_DEFAULT.to_owned(), Json::Bool(true))
+            }
+            missing => return Ok(missing),
+        };
     }
     let terms: Vec<Json> = terms.iter().map(to_json).collect::<Result<_, _>>()?;
     let as_list = options.remove("wantlist").map_or(as_list, |wanted| as_list || lookups::is_true(&wanted));
-    let forgiven = match options.remove("errors") {
-        Some(Json::String(how)) if how == "ignore" || how == "warn" => true,
-        Some(Json::String(how)) if how != "strict" => {
-            return Err(Error::new(ErrorKind::InvalidOperation, "errors must be strict, warn or ignore"));
-        }
-        _ => false,
-    };
+    let errors = options.remove("errors");
+    let errors = errors.as_ref().and_then(Json::as_str).unwrap_or("strict");
+    if !matches!(errors, "strict" | "warn" | "ignore") {
+        return Err(Error::new(ErrorKind::InvalidOperation, "errors must be strict, warn or ignore"));
+    }
     let questions = questions_of(state)?;
     match answer(&questions, name, terms, options) {
         Err(question) => Err(questions.ask(*question)),
@@ -218,8 +255,12 @@ fn looked_up(
         Ok(Ok(values)) => Ok(joined(&values)),
         Ok(Err(Trouble::Undefined(_))) => Ok(Value::UNDEFINED),
         Ok(Err(Trouble::Failed(failure))) if failure.sort == Sort::Undefined => Ok(Value::UNDEFINED),
-        Ok(Err(_)) if forgiven && as_list => Ok(Value::from(Vec::<Value>::new())),
-        Ok(Err(_)) if forgiven => Ok(Value::from(())),
+        Ok(Err(trouble)) if errors != "strict" => {
+            if errors == "warn" {
+                rendering::warn(format!("lookup `{name}`: {trouble}"));
+            }
+            Ok(if as_list { Value::from(Vec::<Value>::new()) } else { Value::from(()) })
+        }
         Ok(Err(Trouble::Failed(failure))) => Err(failure.into_error()),
         Ok(Err(trouble)) => Err(Error::new(ErrorKind::InvalidOperation, format!("lookup `{name}`: {trouble}"))),
     }

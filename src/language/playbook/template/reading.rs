@@ -21,11 +21,12 @@ use super::questions::{may_ask, names_files};
 use super::rewriting::{Manner, Rewritten, rewritten};
 use super::strange::Strange;
 use super::tokens::{self, tokens};
-use super::{methods, plugins, uses};
+use super::{methods, plugins, secrets, uses};
 
 /// The names that are variables in every template.
-static BUILT_IN: LazyLock<BTreeSet<String>> =
-    LazyLock::new(|| ENGINE.globals().map(|(name, _)| name.to_owned()).chain(["omit".to_owned()]).collect());
+static BUILT_IN: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
+    ENGINE.globals().map(|(name, _)| name.to_owned()).chain(["omit", "vars"].map(str::to_owned)).collect()
+});
 
 /// The maximum size of all kept readings in bytes, roughly: that of a few thousand texts.
 const ROOM: u64 = 16 << 20;
@@ -93,6 +94,8 @@ pub(super) struct Reading {
     pub(super) plain: Option<Vec<Part>>,
     /// The variables of which only the truth counts.
     pub(super) by_truth: Vec<(String, Range<usize>)>,
+    /// The variables that need not be decrypted.
+    pub(super) left_encrypted: BTreeSet<String>,
     /// What the engine gets, for each [`Manner`].
     forms: [OnceLock<Form>; 4],
     names_used: OnceLock<Names>,
@@ -141,6 +144,7 @@ impl Reading {
             is_always_text: !bare && tokens::is_always_text(&cut),
             plain: plain::parts(text, &cut, bare),
             by_truth: by_truth.into_iter().map(|(name, range)| (name.to_owned(), range)).collect(),
+            left_encrypted: secrets::left_encrypted(&cut),
             text: text.to_owned(),
             bare,
             forms: Default::default(),

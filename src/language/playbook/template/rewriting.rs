@@ -5,7 +5,8 @@ use std::ops::Range;
 
 use super::comparing;
 use super::plugins;
-use super::tokens::{Kind, Link, Token, chain, closing, guards, is_keyword, opening};
+use super::questions::{embedded, names_files};
+use super::tokens::{Kind, Link, Token, chain, closing, guards, is_keyword, opening, set_names};
 
 /// How a template is rewritten.
 #[derive(Clone, Copy, Debug, Default)]
@@ -110,12 +111,7 @@ pub(super) fn rewritten(text: &str, tokens: &[Token<'_>], manner: Manner) -> Rew
         }
     }
     for last in guards(tokens) {
-        let (mut links, root) = chain(tokens, last);
-        if is_vars(tokens, root) {
-            // The link next to it is rewritten for all uses.
-            links.pop();
-        }
-        for link in links {
+        for link in chain(tokens, last).0 {
             match link {
                 Link::Attribute { dot } => {
                     if let (Some(dot), Some(name)) = (tokens.get(dot), tokens.get(dot + 1)) {
@@ -131,15 +127,9 @@ pub(super) fn rewritten(text: &str, tokens: &[Token<'_>], manner: Manner) -> Rew
             }
         }
     }
-    // A template may have its own variable with that name.
-    let has_own = |window: &[Token<'_>]| matches!(window, [a, b] if a.text == "vars" && matches!(b.text, "=" | "in"));
-    let has_own_vars = tokens.windows(2).any(has_own);
     // First, since what encloses a side encloses all that is in it.
     (0..tokens.len()).for_each(|at| comparison(text, tokens, at, manner, &mut edits));
     for at in 0..tokens.len() {
-        if !has_own_vars {
-            variable_by_name(tokens, at, &mut edits);
-        }
         formatting(tokens, at, &mut edits);
         difference_of_times(tokens, at, &mut edits);
         loop_over_several(tokens, at, &mut edits);
@@ -147,6 +137,9 @@ pub(super) fn rewritten(text: &str, tokens: &[Token<'_>], manner: Manner) -> Rew
             changing(tokens, at, &mut edits);
         }
         with_types(tokens, at, &mut edits);
+    }
+    for at in embedded(tokens) {
+        edits.enclose(tokens, at..at + 1, "_embedded(", ")");
     }
     for (sort, name, range) in plugins::foreign(tokens) {
         foreign(tokens, sort, &name, range, &mut edits);
@@ -195,31 +188,6 @@ fn word<'t>(tokens: &[Token<'t>], at: usize) -> &'t str {
     tokens.get(at).map_or("", |token| token.text)
 }
 
-/// Returns whether a token is Ansible's mapping of all variables, from which one is taken.
-pub(super) fn is_vars(tokens: &[Token<'_>], at: usize) -> bool {
-    let before = at.checked_sub(1).map_or("", |before| word(tokens, before));
-    let is_name = tokens.get(at).is_some_and(|token| token.kind == Kind::Name && token.text == "vars");
-    is_name && !matches!(before, "." | "|") && matches!(word(tokens, at + 1), "[" | ".")
-}
-
-/// Rewrites `vars[x]` and `vars.x` to `_variable(x)`.
-fn variable_by_name(tokens: &[Token<'_>], at: usize, edits: &mut Edits) {
-    if !is_vars(tokens, at) {
-        return;
-    }
-    let (Some(root), Some(next)) = (tokens.get(at), tokens.get(at + 1)) else { return };
-    if next.text == "[" {
-        edits.replace(root.range.start..next.range.end, "_variable(");
-        if let Some(close) = tokens.get(closing(tokens, at + 1)) {
-            edits.replace(close.range.clone(), ")");
-        }
-    } else if let Some(name) = tokens.get(at + 2) {
-        let is_method = word(tokens, at + 3) == "(";
-        let new = if is_method { return } else { format!("_variable(\"{}\")", name.text) };
-        edits.replace(root.range.start..name.range.end, new);
-    }
-}
-
 /// Rewrites `'%s' % x` to `'%s' |_percent(x)`: the engine's own `%` only takes numbers.
 ///
 /// The left side is a format if it is a text, or if several values are on the right.
@@ -239,11 +207,18 @@ fn formatting(tokens: &[Token<'_>], at: usize, edits: &mut Edits) {
 /// Rewrites `(a | to_datetime) - b` to `(a | to_datetime) |_minus(b)`: the engine's own `-` only takes numbers.
 fn difference_of_times(tokens: &[Token<'_>], at: usize, edits: &mut Edits) {
     let Some(sign) = tokens.get(at).filter(|token| token.kind == Kind::Sign && token.text == "-") else { return };
-    let Some(before) = at.checked_sub(1).filter(|before| word(tokens, *before) == ")") else { return };
-    let left = opening(tokens, before).map_or(before, |(open, _)| open.saturating_sub(1));
+    let Some(before) = at.checked_sub(1) else { return };
     let right = at + 1..behind_operand(tokens, at + 1);
     let is_time = |token: &Token<'_>| token.kind == Kind::Name && matches!(token.text, "to_datetime" | "now");
-    if tokens.get(left..before).unwrap_or_default().iter().any(is_time) {
+    let follows_time = word(tokens, before) == ")" && {
+        let left = opening(tokens, before).map_or(before, |(open, _)| open.saturating_sub(1));
+        tokens.get(left..before).unwrap_or_default().iter().any(is_time)
+    };
+    // `(end - start).days`
+    let is_distance = matches!(word(tokens, right.end + 2), "days" | "seconds" | "total_seconds")
+        && (word(tokens, right.end), word(tokens, right.end + 1)) == (")", ".")
+        && opening(tokens, right.end).is_some_and(|(open, _)| behind_operand(tokens, open + 1) == at);
+    if follows_time || is_distance {
         edits.replace(sign.range.clone(), "|_minus");
         edits.enclose(tokens, right, "(", ")");
     }
@@ -333,7 +308,13 @@ fn with_types(tokens: &[Token<'_>], at: usize, edits: &mut Edits) {
         "macro" => {
             let ends = |at: &usize| word(tokens, *at).starts_with("{%") && word(tokens, *at + 1) == "endmacro";
             let name = word(tokens, at + 2);
-            let end = (at..tokens.len()).find(ends).and_then(end_of);
+            let last = (at..tokens.len()).find(ends);
+            if last.and_then(|last| tokens.get(at..last)).is_some_and(names_files) {
+                // A macro of the engine only keeps the variables that it names, and the files that it includes may use others.
+                let names = set_before(tokens.get(..at).unwrap_or_default()).join(", ");
+                edits.insert([behind(end, &format!("do _keep({names})"))]);
+            }
+            let end = last.and_then(end_of);
             edits.insert(end.map(|end| behind(end, &format!("set {name} = _macro({name})"))));
         }
         "filter" => {
@@ -350,6 +331,27 @@ fn with_types(tokens: &[Token<'_>], at: usize, edits: &mut Edits) {
         }
         _ => {}
     }
+}
+
+/// Returns the names that these tokens set, import or define as macros.
+fn set_before<'t>(tokens: &[Token<'t>]) -> Vec<&'t str> {
+    let mut names = set_names(tokens);
+    for tag in tokens.split(|token| token.kind == Kind::Begin) {
+        let words = tag.iter().take_while(|token| token.kind != Kind::End).filter(|token| token.kind == Kind::Name);
+        let words: Vec<&str> = words.map(|token| token.text).collect();
+        match words.as_slice() {
+            ["macro", name, ..] => names.extend([*name]),
+            ["import", rest @ ..] => names.extend(rest.iter().skip_while(|word| **word != "as").nth(1)),
+            ["from", rest @ ..] => {
+                let list = rest.split(|word| *word == "import").nth(1).unwrap_or_default();
+                let is_kept = |at: &usize| list.get(at + 1) != Some(&"as");
+                let kept = (0..list.len()).filter(is_kept).filter_map(|at| list.get(at));
+                names.extend(kept.filter(|word| !matches!(**word, "as" | "with" | "without" | "context")));
+            }
+            _ => {}
+        }
+    }
+    names.into_iter().collect()
 }
 
 /// Returns whether an opening bracket looks something up in the value before it.

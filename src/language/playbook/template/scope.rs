@@ -50,6 +50,41 @@ pub trait Scope: Send + Sync {
     fn decrypted(&self, _text: &str) -> Option<Result<String, String>> {
         None
     }
+    /// Returns the scope that this one adds to. It answers the methods below, unless this one does.
+    #[doc(hidden)]
+    fn outer(&self) -> Option<&dyn Scope> {
+        None
+    }
+    /// Returns the hosts that `hostvars` lists.
+    #[doc(hidden)]
+    fn host_names(&self) -> Vec<String> {
+        self.outer().map(Scope::host_names).unwrap_or_default()
+    }
+    /// Returns the variables that a host has in `hostvars`; `None` if there is no such host.
+    #[doc(hidden)]
+    fn host_scope(&self, host: &str) -> Option<Box<dyn Scope + '_>> {
+        self.outer()?.host_scope(host)
+    }
+    /// Returns the host that the task is delegated to.
+    #[doc(hidden)]
+    fn delegate(&self) -> Option<String> {
+        self.outer()?.delegate()
+    }
+    /// Returns the variables that the task would have on the host that it is delegated to.
+    #[doc(hidden)]
+    fn delegate_scope(&self) -> Option<Box<dyn Scope + '_>> {
+        self.outer()?.delegate_scope()
+    }
+    /// Returns the setting `ansible_managed`.
+    #[doc(hidden)]
+    fn managed(&self) -> Option<&str> {
+        self.outer()?.managed()
+    }
+    /// Returns the name of the task's module.
+    #[doc(hidden)]
+    fn module(&self) -> Option<&str> {
+        self.outer()?.module()
+    }
 }
 
 /// A scope without variables, for the checks before a run.

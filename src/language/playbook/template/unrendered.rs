@@ -1,6 +1,6 @@
 //! Variables for Ansible's own code, which renders the templates in them when it uses them.
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use super::scope::{Scope, Variable};
 use crate::ansible::Variables;
@@ -28,7 +28,7 @@ pub fn unrendered(scope: &dyn Scope) -> Variables {
             None => continue,
             // A value that can't be decrypted is not what the operator means.
             Some(Variable::Source(node)) if node.tagged("!vault").is_some() => continue,
-            Some(Variable::Source(node)) if node.tag.is_none() => (&mut variables.templates, written(&node)),
+            Some(Variable::Source(node)) if node.tag.is_none() => (&mut variables.templates, written(&node, false)),
             Some(Variable::Source(node)) => (&mut variables.data, node.to_json()),
             Some(Variable::Data(value)) => (&mut variables.data, value),
             Some(Variable::Ready(ready)) => (&mut variables.data, ready.to_data()),
@@ -41,12 +41,13 @@ pub fn unrendered(scope: &dyn Scope) -> Variables {
 }
 
 /// Returns a value as the operator wrote it. What was encrypted, or is marked `!unsafe`, stays data.
-fn written(node: &Node) -> Value {
+fn written(node: &Node, is_in_data: bool) -> Value {
+    let is_data = is_in_data || node.tag.is_some();
     match &node.value {
-        NodeValue::String(text, _) if node.tag.is_some() => Variables::literal(text),
-        NodeValue::Sequence(items) => items.iter().map(written).collect(),
+        NodeValue::String(text, _) if is_data => Variables::literal(text),
+        NodeValue::Sequence(items) => items.iter().map(|item| written(item, is_data)).collect(),
         NodeValue::Mapping(entries) => {
-            Value::Object(entries.iter().map(|entry| (entry.key.clone(), written(&entry.value))).collect::<Map<_, _>>())
+            entries.iter().map(|entry| (entry.key.clone(), written(&entry.value, is_data))).collect()
         }
         _ => node.to_json(),
     }

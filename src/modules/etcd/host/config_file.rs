@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::seen::Seen;
 use super::wanted::Wanted;
 use crate::etcd_rules::{Becomes, Flags, Key, Shape, is_switch};
-use crate::inventory::{Entry, Node, NodeValue, Source, from_yaml};
+use crate::inventory::{Entry, Node, NodeValue, Source, from_yaml_strictly};
 use crate::remote::{Patch, Probe, RemotePath, longer, patched};
 use crate::{Failure, refused};
 
@@ -31,7 +31,7 @@ pub(crate) struct KeyPlace {
 /// Text that is not YAML, or that etcd does not read.
 pub(crate) fn keys(path: &RemotePath, text: &str) -> Result<Vec<KeyPlace>, String> {
     let source = Source::new(path.as_str(), text);
-    let node = from_yaml(&source).map_err(|problem| problem.to_string())?;
+    let node = from_yaml_strictly(&source).map_err(|problem| problem.to_string())?;
     let entries = match &node.value {
         NodeValue::Null => &[],
         _ => node.as_mapping().ok_or_else(|| format!("{path}: expected options with their values"))?,

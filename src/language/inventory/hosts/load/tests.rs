@@ -80,7 +80,6 @@ fn shows_all_faults_of_a_file_at_once() {
 #[test]
 fn refuses_slips_in_yaml() {
     assert!(refusal("h.yml", "g:\n  hots:\n    h1:\n").contains("did you mean `hosts`?"));
-    assert!(refusal("h.yml", "g:\n  hosts:\n    h1:\n    h1:\n").starts_with("4:5: the key `h1` is given twice"));
     assert!(refusal("h.yml", "plugin: aws_ec2\n").contains("this is for an inventory plugin, which only Ansible has"));
     assert!(refusal("h.yml", "- h1\n").contains("found a list"));
     assert!(refusal("h.yml", "g: {hosts: {h1: {ansible_port: 022}}}").contains("is not a port"));

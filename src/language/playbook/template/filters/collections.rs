@@ -1,9 +1,10 @@
 //! Filters on lists and mappings.
 
-use minijinja::value::{Kwargs, Rest, Value, ValueKind};
+use minijinja::value::{Kwargs, Rest, Tuple, Value, ValueKind};
 use minijinja::{Environment, Error, State};
 
 use super::super::data::map;
+use super::super::rendering;
 use super::{known, wrong};
 
 pub(super) fn add(env: &mut Environment<'static>) {
@@ -92,12 +93,11 @@ fn combine(value: &Value, others: Rest<Value>, options: Kwargs) -> Result<Value,
     };
     options.assert_all_used()?;
     let mut merged = Vec::new();
-    for value in std::iter::once(value).chain(others.iter()) {
-        // A list of mappings counts as its mappings, one after the other.
-        let parts = if known(value)?.kind() == ValueKind::Seq { list(value)? } else { vec![value.clone()] };
-        for part in parts {
-            merged = merge(merged, entries(&part)?, recursive, lists)?;
-        }
+    // A list of mappings counts as its mappings, one after the other, and null as none.
+    let mut parts = Vec::new();
+    flatten_into(&mut parts, std::iter::once(value).chain(others.iter()).cloned().collect(), 1, true)?;
+    for part in parts {
+        merged = merge(merged, entries(&part)?, recursive, lists)?;
     }
     Ok(map(merged))
 }
@@ -172,14 +172,20 @@ fn items2dict(value: &Value, options: Kwargs) -> Result<Value, Error> {
 fn extract(key: &Value, container: &Value, more: Option<Value>, options: Kwargs) -> Result<Value, Error> {
     let more = more.map_or_else(|| options.get::<Option<Value>>("morekeys"), |m| Ok(Some(m)))?;
     options.assert_all_used()?;
-    let mut found = known(container)?.get_item(known(key)?)?;
+    if container.is_undefined() || key.is_undefined() {
+        return Ok(Value::UNDEFINED);
+    }
+    let mut found = rendering::guarded(|| container.get_item(key))?;
     let keys = match more {
         None => Vec::new(),
         Some(keys) if keys.kind() == ValueKind::Seq => list(&keys)?,
         Some(key) => vec![key],
     };
     for key in keys {
-        found = known(&found)?.get_item(&key)?;
+        if found.is_undefined() {
+            break;
+        }
+        found = rendering::guarded(|| found.get_item(&key))?;
     }
     Ok(found)
 }
@@ -192,12 +198,18 @@ fn subelements(value: &Value, path: &Value, skip: Option<bool>, options: Kwargs)
         ValueKind::Map => entries(value)?.into_iter().map(|(_, item)| item).collect(),
         _ => list(value)?,
     };
+    let steps = if path.as_str().is_some() { vec![path.clone()] } else { list(path)? };
+    if steps.is_empty() {
+        return Err(wrong("subelements: the path is empty"));
+    }
     let mut pairs = Vec::new();
     for item in items {
-        let inner = at_path(item.clone(), path)?;
+        let inner = steps.iter().try_fold(item.clone(), at_path)?;
         match inner.kind() {
             ValueKind::Undefined if skip => {}
-            ValueKind::Seq => pairs.extend(list(&inner)?.into_iter().map(|part| Value::from(vec![item.clone(), part]))),
+            ValueKind::Seq | ValueKind::Iterable => {
+                pairs.extend(list(&inner)?.into_iter().map(|part| Value::from(Tuple::from([item.clone(), part]))));
+            }
             _ => return Err(wrong(format!("subelements: `{path}` must be a list in every item"))),
         }
     }
@@ -220,7 +232,7 @@ fn flatten_into(flat: &mut Vec<Value>, items: Vec<Value>, levels: usize, skip: b
             ValueKind::None if skip => {}
             // Ansible takes these texts for null too.
             ValueKind::String if skip && matches!(item.as_str(), Some("None" | "null")) => {}
-            ValueKind::Seq if levels > 0 => flatten_into(flat, list(&item)?, levels - 1, skip)?,
+            ValueKind::Seq | ValueKind::Iterable if levels > 0 => flatten_into(flat, list(&item)?, levels - 1, skip)?,
             _ => flat.push(item),
         }
     }
@@ -270,10 +282,10 @@ fn at_path(item: Value, path: &Value) -> Result<Value, Error> {
         if value.is_undefined() {
             break;
         }
-        value = match part.parse::<usize>() {
-            Ok(index) if value.kind() == ValueKind::Seq => value.get_item_by_index(index)?,
-            _ => value.get_attr(part)?,
-        };
+        value = rendering::guarded(|| match part.parse::<usize>() {
+            Ok(index) if value.kind() == ValueKind::Seq => value.get_item_by_index(index),
+            _ => value.get_attr(part),
+        })?;
     }
     Ok(value)
 }

@@ -102,11 +102,14 @@ fn rekey_on_member(value: &Value, member: &str, duplicates: Option<&str>, option
 }
 
 /// `shuffle(seed=none)`: the items in random order; a seed gives Python's order.
-fn shuffle(value: &Value, seed: Option<Value>, options: Kwargs) -> Result<Vec<Value>, Error> {
+fn shuffle(value: &Value, seed: Option<Value>, options: Kwargs) -> Result<Value, Error> {
     let seed = seed.map_or_else(|| super::numbers::seed(&options), |seed| Ok(Some(seed)))?;
     options.assert_all_used()?;
+    if matches!(value.kind(), ValueKind::Number | ValueKind::Bool | ValueKind::None) {
+        return Ok(value.clone());
+    }
     let mut items = items(value)?;
     // As in Ansible, a seed that is empty or 0 is none.
     super::numbers::chance(seed.filter(Value::is_true).as_ref())?.shuffle(&mut items);
-    Ok(items)
+    Ok(Value::from(items))
 }

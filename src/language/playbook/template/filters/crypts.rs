@@ -67,9 +67,12 @@ impl Scheme {
         if !salt.bytes().all(|byte| SIX_BITS.contains(&byte)) {
             return Err("a salt may only have letters, digits, dots and slashes".to_owned());
         }
+        if self == Self::Md5 && salt.len() > 8 {
+            return Err("the salt of md5 may have at most 8 characters".to_owned());
+        }
         let cut = |most: usize| salt.get(..most).unwrap_or(salt);
         match self {
-            Self::Md5 => Ok(md5_crypt(password.as_bytes(), cut(8))),
+            Self::Md5 => Ok(md5_crypt(password.as_bytes(), salt)),
             Self::Bcrypt => bcrypt(password, salt, rounds.unwrap_or(12), ident.unwrap_or("2b")),
             Self::Sha256 | Self::Sha512 => {
                 let rounds = rounds.unwrap_or(if self == Self::Sha512 { 656_000 } else { 535_000 });

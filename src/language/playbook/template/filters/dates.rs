@@ -1,17 +1,19 @@
 //! Dates and times: `to_datetime`, `strftime` and `now()`.
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::sync::Arc;
 
 use jiff::civil::DateTime;
 use jiff::fmt::strtime::{self, BrokenDownTime};
-use jiff::tz::TimeZone;
+use jiff::tz::{Offset, TimeZone};
 use jiff::{SignedDuration, Timestamp, Zoned};
-use minijinja::value::{Kwargs, Object, ObjectRepr, Value, from_args};
+use minijinja::value::{DynObject, Kwargs, Object, ObjectRepr, Value, from_args};
 use minijinja::{Environment, Error, ErrorKind, State};
 
 use super::text::text;
 use super::wrong;
+use crate::inventory::scalar;
 
 pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("to_datetime", to_datetime);
@@ -20,9 +22,59 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.add_function("now", now);
 }
 
-/// A date with a time, like Python's `datetime`.
+/// A date, perhaps with a time, like Python's `date` and `datetime`.
 #[derive(Debug)]
-struct Moment(Zoned);
+struct Moment(Zoned, Shape);
+
+/// Which parts of a moment were given.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Shape {
+    /// A date.
+    Date,
+    /// A date and a time.
+    Local,
+    /// A date, a time, and an offset from UTC.
+    Offset,
+}
+
+impl Moment {
+    /// Returns the moment with that date and time, in the zone of this machine unless there is an offset.
+    fn at(time: DateTime, offset: Option<Offset>) -> Option<Self> {
+        if let Some(offset) = offset {
+            return Some(Self(time.to_zoned(TimeZone::fixed(offset)).ok()?, Shape::Offset));
+        }
+        // The zone lacks an hour when its clocks go forward.
+        let local = time.to_zoned(TimeZone::system()).ok().filter(|local| local.datetime() == time);
+        Some(Self(local.or_else(|| time.to_zoned(TimeZone::UTC).ok())?, Shape::Local))
+    }
+
+    fn date(&self) -> Option<Self> {
+        Some(Self(Self::at(self.0.date().into(), None)?.0, Shape::Date))
+    }
+
+    fn since(&self, other: &Self) -> SignedDuration {
+        if self.1 == Shape::Offset && other.1 == Shape::Offset {
+            return self.0.duration_since(&other.0);
+        }
+        self.0.datetime().duration_since(other.0.datetime())
+    }
+}
+
+/// Returns the value of a date in YAML.
+pub(in crate::playbook::template) fn from_timestamp(written: scalar::Timestamp) -> Option<Value> {
+    let moment = Moment::at(written.date.to_datetime(written.time.unwrap_or_default()), written.offset)?;
+    Some(Value::from_object(if written.time.is_some() { moment } else { moment.date()? }))
+}
+
+/// Returns whether a value is a date, with or without a time.
+pub(in crate::playbook::template) fn is_moment(value: &Value) -> bool {
+    value.downcast_object_ref::<Moment>().is_some()
+}
+
+/// Returns a time of this machine as a value.
+pub(in crate::playbook::template) fn local(time: Zoned) -> Value {
+    Value::from_object(Moment(time, Shape::Local))
+}
 
 /// The time between two moments, like Python's `timedelta`.
 #[derive(Debug)]
@@ -34,7 +86,7 @@ pub(in crate::playbook::template) fn is_time(value: &Value) -> bool {
 }
 
 /// Writes a time with a format of Python's `strftime`.
-fn written(time: &Zoned, format: &str) -> Result<String, Error> {
+pub(in crate::playbook::template) fn written(time: &Zoned, format: &str) -> Result<String, Error> {
     // Python writes six digits of a fraction, and leaves what it does not know as it is.
     let format = format.replace("%f", "%6f");
     strtime::format(&format, time).map_err(|error| wrong(format!("strftime: {error}")))
@@ -48,7 +100,7 @@ fn now(utc: Option<bool>, format: Option<String>, options: Kwargs) -> Result<Val
     let time = if utc { Zoned::now().with_time_zone(TimeZone::UTC) } else { Zoned::now() };
     match format.filter(|format| !format.is_empty()) {
         Some(format) => written(&time, &format).map(Value::from),
-        None => Ok(Value::from_object(Moment(time))),
+        None => Ok(local(time)),
     }
 }
 
@@ -80,19 +132,19 @@ fn to_datetime(value: &Value, format: Option<&str>, options: Kwargs) -> Result<V
     let parts = BrokenDownTime::parse(format, &text).map_err(fault)?;
     let time = parts.to_time().map_err(fault)?;
     let date = parts.to_date().map_err(fault)?;
-    let zoned = date.to_datetime(time).to_zoned(TimeZone::system()).map_err(fault)?;
-    Ok(Value::from_object(Moment(zoned)))
+    let moment = Moment::at(date.to_datetime(time), parts.offset());
+    moment.map(Value::from_object).ok_or_else(|| wrong(format!("to_datetime: `{text}` is out of range")))
 }
 
 /// `a - b` of two moments, or of a moment and a distance. Numbers may stand there too.
 fn minus(a: &Value, b: &Value) -> Result<Value, Error> {
-    if let Some(Moment(from)) = a.downcast_object_ref::<Moment>() {
-        if let Some(Moment(to)) = b.downcast_object_ref::<Moment>() {
-            return Ok(Value::from_object(Distance(from.datetime().duration_since(to.datetime()))));
+    if let Some(from) = a.downcast_object_ref::<Moment>() {
+        if let Some(to) = b.downcast_object_ref::<Moment>() {
+            return Ok(Value::from_object(Distance(from.since(to))));
         }
         if let Some(Distance(by)) = b.downcast_object_ref::<Distance>() {
-            let moment = from.checked_sub(*by).map_err(|error| wrong(error.to_string()))?;
-            return Ok(Value::from_object(Moment(moment)));
+            let moment = from.0.checked_sub(*by).map_err(|error| wrong(error.to_string()))?;
+            return Ok(Value::from_object(Moment(moment, from.1)));
         }
     }
     if let (Some(a), Some(b)) = (a.as_i64(), b.as_i64()) {
@@ -123,6 +175,10 @@ impl Object for Moment {
         })
     }
 
+    fn custom_cmp(self: &Arc<Self>, other: &DynObject) -> Option<Ordering> {
+        Some(self.since(other.downcast_ref::<Self>()?).cmp(&SignedDuration::ZERO))
+    }
+
     fn call_method(self: &Arc<Self>, _: &mut State<'_, '_>, method: &str, args: &[Value]) -> Result<Value, Error> {
         if method == "strftime" {
             let (format,): (&str,) = from_args(args)?;
@@ -135,7 +191,7 @@ impl Object for Moment {
             "timestamp" => Value::from(self.0.timestamp().as_duration().as_secs_f64()),
             "weekday" => Value::from(date.weekday().to_monday_zero_offset()),
             "isoweekday" => Value::from(date.weekday().to_monday_one_offset()),
-            "date" => Value::from(date.date().to_string()),
+            "date" => self.date().map(Value::from_object).unwrap_or_default(),
             "time" => {
                 Value::from(self.to_string().split_once(' ').map(|(_, time)| time.to_owned()).unwrap_or_default())
             }
@@ -151,11 +207,15 @@ impl Object for Moment {
 impl fmt::Display for Moment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let time: DateTime = self.0.datetime();
+        if self.1 == Shape::Date {
+            return write!(f, "{}", time.date());
+        }
         write!(f, "{} {:02}:{:02}:{:02}", time.date(), time.hour(), time.minute(), time.second())?;
         match time.subsec_nanosecond() / 1_000 {
-            0 => Ok(()),
-            micros => write!(f, ".{micros:06}"),
+            0 => {}
+            micros => write!(f, ".{micros:06}")?,
         }
+        if self.1 == Shape::Offset { write!(f, "{}", self.0.strftime("%:z")) } else { Ok(()) }
     }
 }
 

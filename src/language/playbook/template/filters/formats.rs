@@ -6,17 +6,16 @@ use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
 use md5::Md5;
 use minijinja::value::{Kwargs, Value};
-use minijinja::{Environment, Error};
+use minijinja::{Environment, Error, ErrorKind};
 use serde::Serialize;
 use serde_json::Value as Json;
 use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
 use sha1::Sha1;
 use sha2::{Digest, Sha224, Sha256, Sha384, Sha512};
 
-use crate::inventory::{Node, Problem, Source};
+use crate::inventory::{Problem, Source, from_yaml_quietly};
 
-use super::super::data::{from_json, sorted, to_json};
-use super::super::yaml;
+use super::super::data::{Times, from_json, from_node, sorted, to_json_with};
 use super::text::text;
 use super::{known, wrong};
 
@@ -30,8 +29,6 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("to_json", to_json_text);
     env.add_filter("tojson", to_json_text);
     env.add_filter("to_nice_json", to_nice_json);
-    env.add_filter("to_yaml", |value: &Value, options: Kwargs| yaml_text(value, &options, 2, true));
-    env.add_filter("to_nice_yaml", |value: &Value, options: Kwargs| yaml_text(value, &options, 4, false));
     env.add_filter("b64encode", b64encode);
     env.add_filter("b64decode", b64decode);
     env.add_filter("hash", hash);
@@ -44,17 +41,19 @@ pub(super) fn add(env: &mut Environment<'static>) {
 
 /// Reads the only document of a YAML text, or with `all` a list of all documents; a value that is not text is returned as it is.
 fn from_yaml(value: &Value, all: bool) -> Result<Value, Error> {
+    if all && value.is_none() {
+        return Ok(Value::from(Vec::<Value>::new()));
+    }
     let Some(text) = known(value)?.as_str() else { return Ok(value.clone()) };
     let source = Source::new("<text>", text);
     let fault = |problem: Problem| {
         let (line, col) = problem.place.line_col();
         wrong(format!("not YAML: {} (line {line}, column {col} of the text)", problem.message))
     };
-    let data = |node: &Node| from_json(&node.to_json());
     if all {
-        return Ok(crate::inventory::from_yaml_all(&source).map_err(fault)?.iter().map(data).collect());
+        return Ok(crate::inventory::from_yaml_all(&source).map_err(fault)?.iter().map(from_node).collect());
     }
-    crate::inventory::from_yaml(&source).map(|node| data(&node)).map_err(fault)
+    from_yaml_quietly(&source).map(|node| from_node(&node)).map_err(fault)
 }
 
 /// Returns the code of a text encoding: whether each character has 16 bits, the low byte first.
@@ -131,26 +130,40 @@ fn to_uuid(value: &Value, namespace: Option<&str>, options: Kwargs) -> Result<St
     Ok([part(0, 8), part(8, 12), part(12, 16), part(16, 20), part(20, 32)].join("-"))
 }
 
-/// `to_json(indent=, sort_keys=false)`, with a space after each comma and colon, as in Python.
+/// `to_json(indent=, sort_keys=false, separators=)`, with a space after each comma and colon, as in Python.
 fn to_json_text(value: &Value, options: Kwargs) -> Result<String, Error> {
+    let separators = options.get::<Option<Vec<String>>>("separators")?;
+    let is_compact = match separators.as_deref() {
+        Some([items, keys]) if items == "," && keys == ":" && !options.has("indent") => true,
+        Some([items, keys]) if items == if options.has("indent") { "," } else { ", " } && keys == ": " => false,
+        None => false,
+        Some(_) => return Err(Error::new(ErrorKind::TooManyArguments, "to_json does not take these separators")),
+    };
+    let json = prepared(value, &options, false)?;
     let indent = options.get::<Option<usize>>("indent")?;
-    let sort = options.get::<Option<bool>>("sort_keys")?.unwrap_or(false);
     let ascii = options.get::<Option<bool>>("ensure_ascii")?.unwrap_or(true);
     options.assert_all_used()?;
-    let json = to_json(known(value)?)?;
-    let json = if sort { sorted(json) } else { json };
-    written(&json, indent, ascii)
+    if is_compact { Ok(escaped(json.to_string(), ascii)) } else { written(&json, indent, ascii) }
 }
 
 /// `to_nice_json(indent=4, sort_keys=true)`.
 fn to_nice_json(value: &Value, options: Kwargs) -> Result<String, Error> {
+    let json = prepared(value, &options, true)?;
     let indent = options.get::<Option<usize>>("indent")?.unwrap_or(4);
-    let sort = options.get::<Option<bool>>("sort_keys")?.unwrap_or(true);
     let ascii = options.get::<Option<bool>>("ensure_ascii")?.unwrap_or(true);
+    options.get::<Option<Value>>("separators")?;
     options.assert_all_used()?;
-    let json = to_json(known(value)?)?;
-    let json = if sort { sorted(json) } else { json };
     written(&json, Some(indent), ascii)
+}
+
+/// Returns a value as data, with its keys sorted if `sort_keys` says so.
+fn prepared(value: &Value, options: &Kwargs, sorts: bool) -> Result<Json, Error> {
+    // These have no effect in Ansible either.
+    for name in ["vault_to_text", "preprocess_unsafe"] {
+        options.get::<Option<Value>>(name)?;
+    }
+    let json = to_json_with(known(value)?, Times::Iso)?;
+    Ok(if options.get::<Option<bool>>("sort_keys")?.unwrap_or(sorts) { sorted(json) } else { json })
 }
 
 /// Returns a value as JSON on one line, as Python writes it; with `ascii`, all other characters are escaped.
@@ -170,8 +183,13 @@ fn written(json: &Json, indent: Option<usize>, ascii: bool) -> Result<String, Er
     };
     let text =
         done.ok().and_then(|()| String::from_utf8(bytes).ok()).ok_or_else(|| wrong("not to be written as JSON"))?;
+    Ok(escaped(text, ascii))
+}
+
+/// Returns JSON with only ASCII characters, if that is wanted.
+fn escaped(text: String, ascii: bool) -> String {
     if !ascii || text.is_ascii() {
-        return Ok(text);
+        return text;
     }
     // Other characters only occur in texts, so each can be replaced in place.
     let mut made = String::with_capacity(text.len());
@@ -184,7 +202,7 @@ fn written(json: &Json, indent: Option<usize>, ascii: bool) -> Result<String, Er
             }
         }
     }
-    Ok(made)
+    made
 }
 
 /// A formatter that writes JSON on one line with spaces: `{"a": 1, "b": [2, 3]}`.
@@ -202,14 +220,4 @@ impl Formatter for Spaced {
     fn begin_object_value<W: ?Sized + std::io::Write>(&mut self, writer: &mut W) -> std::io::Result<()> {
         writer.write_all(b": ")
     }
-}
-
-fn yaml_text(value: &Value, options: &Kwargs, indent: usize, flow_leaves: bool) -> Result<String, Error> {
-    let indent = options.get::<Option<usize>>("indent")?.unwrap_or(indent).clamp(2, 9);
-    let sort = options.get::<Option<bool>>("sort_keys")?.unwrap_or(true);
-    // `width` is accepted but ignored, because lines are never folded here.
-    let _ = options.get::<Option<Value>>("width")?;
-    options.assert_all_used()?;
-    let json = to_json(known(value)?)?;
-    Ok(yaml::written(&if sort { sorted(json) } else { json }, indent, flow_leaves))
 }

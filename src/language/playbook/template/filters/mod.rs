@@ -18,6 +18,8 @@ pub use formats::json_text;
 use minijinja::value::{Kwargs, Value};
 use minijinja::{Environment, Error, ErrorKind};
 
+use super::rendering;
+
 /// Adds all filters to the engine.
 pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("_link", link);
@@ -54,7 +56,7 @@ fn link(value: &Value, key: &Value) -> Result<Value, Error> {
     if value.is_undefined() || key.is_undefined() {
         return Ok(Value::UNDEFINED);
     }
-    value.get_item(key)
+    rendering::guarded(|| value.get_item(key))
 }
 
 /// `default(value='', boolean=false)`: with `boolean`, it also replaces values that are empty, null or false.

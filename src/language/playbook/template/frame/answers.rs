@@ -1,9 +1,10 @@
 //! What lookups get from a frame: variables, hosts, and other templates.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use serde_json::{Map, Value as Json};
 
+use super::super::about::About;
 use super::super::data::to_json;
 use super::super::layout::Layout;
 use super::super::lookups::{Around, NAMES, Trouble};
@@ -28,10 +29,14 @@ impl Around for Frame<'_> {
             Outcome::Missing => Ok(None),
             Outcome::Value(value) => {
                 let what = |error: minijinja::Error| format!("`{name}`: {}", error.detail().unwrap_or("not data"));
-                Ok(Some(to_json(&value).map_err(what)?))
+                Ok(Some(self.using(|| to_json(&value)).map_err(Trouble::Failed)?.map_err(what)?))
             }
             Outcome::Failed(failure) => Err(Trouble::Failed(failure)),
         }
+    }
+
+    fn module(&self) -> Result<Option<String>, Trouble> {
+        Ok(self.scope.module().map(str::to_owned))
     }
 
     fn names(&self) -> Result<Vec<String>, Trouble> {
@@ -66,7 +71,8 @@ impl Around for Frame<'_> {
         Err(format!("there is no {} with that name{near}", kind.word()).into())
     }
 
-    fn rendered(&self, path: &Path, header: &str, own: &Map<String, Json>) -> Result<Json, Trouble> {
+    fn rendered(&self, about: About<'_>, header: &str, own: &Map<String, Json>) -> Result<Json, Trouble> {
+        let path = about.path;
         let label = path.display().to_string();
         if let Some(way) = self.way_back_to(&label) {
             return Err(format!("templates that need each other: {way}").into());
@@ -77,12 +83,11 @@ impl Around for Frame<'_> {
         let text = read_text(path).map_err(|error| format!("{label}: {error}"))?;
         let text = if text.starts_with("$ANSIBLE_VAULT;") { self.decrypted(&text)? } else { text };
         let place = Place::new(&Source::new(path, text.clone()), 0, text.len());
-        let text =
-            if header.is_empty() || text.starts_with("#jinja2:") { text } else { format!("#jinja2: {header}\n{text}") };
+        let text = Layout::with_options(header, &text);
         let (layout, body) = Layout::from_header(&text)?;
         let mut env = self.env.clone();
         layout.apply(&mut env);
-        let scope = WithOwn { scope: self.scope, own: own_variables(path, own) };
+        let scope = WithOwn { scope: self.scope, about, own };
         let beside = path.parent().map(|folder| Beside::First(folder.to_path_buf()));
         self.open.borrow_mut().push(label);
         let frame = self.within(&env, &scope).beside(beside).laid_out(&layout);
@@ -90,7 +95,8 @@ impl Around for Frame<'_> {
         self.renderings.set(frame.renderings.get());
         self.open.borrow_mut().pop();
         let value = filled.map_err(Trouble::Failed)?.into_value();
-        to_json(&value).map_err(|error| format!("{}: {}", path.display(), error.detail().unwrap_or("not data")).into())
+        let data = frame.using(|| to_json(&value)).map_err(Trouble::Failed)?;
+        data.map_err(|error| format!("{}: {}", path.display(), error.detail().unwrap_or("not data")).into())
     }
 
     fn decrypted(&self, text: &str) -> Result<String, Trouble> {
@@ -112,36 +118,21 @@ impl Frame<'_> {
     }
 }
 
-/// Returns what a template file sees in addition to the variables around it.
-fn own_variables(path: &Path, own: &Map<String, Json>) -> Map<String, Json> {
-    let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
-    let name = Json::from(path.to_string_lossy());
-    let now = jiff::Zoned::now().strftime("%Y-%m-%d %H:%M:%S").to_string();
-    let mut variables = Map::from_iter([
-        ("template_path".to_owned(), name.clone()),
-        ("template_fullpath".to_owned(), name),
-        ("template_host".to_owned(), Json::from(host.trim())),
-        ("template_run_date".to_owned(), Json::from(now)),
-    ]);
-    variables.extend(own.clone());
-    variables
-}
-
 /// The variables of a scope, and those of a template file.
 struct WithOwn<'a> {
     scope: &'a dyn Scope,
-    own: Map<String, Json>,
+    about: About<'a>,
+    own: &'a Map<String, Json>,
 }
 
 impl Scope for WithOwn<'_> {
     fn get(&self, name: &str) -> Option<Variable> {
         let own = self.own.get(name).cloned().map(Variable::Data);
-        let managed = || (name == "ansible_managed").then(|| Variable::Data("Ansible managed".into()));
-        own.or_else(|| self.scope.get(name)).or_else(managed)
+        own.or_else(|| self.about.variable(name, self.scope))
     }
 
     fn names(&self) -> Vec<String> {
-        self.scope.names().into_iter().chain(self.own.keys().cloned()).collect()
+        self.scope.names().into_iter().chain(About::NAMES.map(str::to_owned)).chain(self.own.keys().cloned()).collect()
     }
 
     fn folders(&self) -> Vec<PathBuf> {
@@ -154,6 +145,10 @@ impl Scope for WithOwn<'_> {
 
     fn ansible(&self) -> Option<&Ansible> {
         self.scope.ansible()
+    }
+
+    fn outer(&self) -> Option<&dyn Scope> {
+        Some(self.scope)
     }
 
     fn of_host(&self, name: &str) -> Option<Variables> {

@@ -13,7 +13,7 @@ use super::super::data::{Omit, from_json, is_omit, to_json};
 use super::super::failure::{Failure, Sort};
 use super::super::fault::{Circumstances, Spot, undefined};
 use super::super::reading::Reading;
-use super::{Frame, Named, Outcome};
+use super::{Frame, Named};
 use crate::ansible::{Ansible, Template, Trouble};
 
 impl Frame<'_> {
@@ -67,12 +67,13 @@ impl Frame<'_> {
         let all: BTreeSet<String> = reading.names.iter().cloned().chain(others).collect();
         let (mut variables, mut unrendered) = (self.whereabouts(), Vec::new());
         for name in all {
-            match self.variable(&name) {
-                Outcome::Value(value) if !is_omit(&value) => {
-                    variables.extend(to_json(&value).ok().map(|value| (name, value)));
+            // Ansible has its own `vars`.
+            match if name == "vars" { Ok(None) } else { self.whole(&name) } {
+                Ok(Some(value)) if !is_omit(&value) => {
+                    variables.extend(self.using(|| to_json(&value))?.ok().map(|value| (name, value)));
                 }
-                Outcome::Failed(failure) if failure.sort == Sort::Undefined => unrendered.push((name, failure)),
-                Outcome::Failed(failure) if reading.names.contains(&name) => return Err(failure),
+                Err(failure) if failure.sort == Sort::Undefined => unrendered.push((name, failure)),
+                Err(failure) if reading.names.contains(&name) => return Err(failure),
                 _ => {}
             }
         }

@@ -27,7 +27,7 @@ impl Frame<'_> {
 
     /// Returns the failure for the first undefined part in a text with templates, or with `bare` an expression, or in the variables that it uses.
     pub(in super::super) fn undefined_in_text(&self, text: &str, place: &Place, bare: bool) -> Option<Failure> {
-        let (defined, unrendered) = self.variables(&reading::read(text, bare).names);
+        let (defined, unrendered) = self.variables(&reading::read(text, bare).names, false);
         let seen = Circumstances { defined: &defined, unrendered: &unrendered, ..Circumstances::none(self.scope) };
         let spot = Spot { place, whole: text, offset: 0, literal: false };
         let own = expressions(text, bare).into_iter().find_map(|expression| undefined_part(expression, spot, &seen));

@@ -4,6 +4,7 @@ use std::path::{Component, Path, PathBuf};
 
 use serde_json::{Map, Value as Json};
 
+use super::super::about::About;
 use super::{Call, Trouble, is_true, text_of};
 use crate::inventory::{read_text, written_path};
 
@@ -76,7 +77,7 @@ pub(super) fn template(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     let header: Vec<String> = header.collect();
     let rendered = |name: &str| {
         let path = find(call, "templates", name)?;
-        call.around.rendered(&path, &header.join(", "), &own)
+        call.around.rendered(About { name, path: &path, dest: None }, &header.join(", "), &own)
     };
     call.texts()?.into_iter().map(rendered).collect()
 }

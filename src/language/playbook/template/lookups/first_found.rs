@@ -17,14 +17,17 @@ struct Search {
 /// `first_found`: the path of the first file that exists.
 ///
 /// A term is a name, or a mapping with `files`, `paths` and `skip`; the same names are options too. With `skip`, the result is empty if there is
-/// no file. `_subdir` is where roles and playbooks keep files of that kind: `files` unless a loop of `template` or `include_vars` asks.
+/// no file. `_subdir` is where roles and playbooks keep files of that kind: without it, the name of the task's module decides.
 pub(super) fn first_found(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     let mut search = Search { skip: call.flag("skip", false), ..Search::default() };
     if call.terms.is_empty() {
         add(&mut search, call.options, &[]);
     }
     terms(&mut search, call.terms, call.options)?;
-    let sub = call.text("_subdir").unwrap_or_else(|| "files".to_owned());
+    let sub = match call.text("_subdir") {
+        Some(sub) => sub,
+        None => subdir(call.around.module()?.as_deref().unwrap_or_default()).to_owned(),
+    };
     let folders = call.around.folders();
     let found = search.names.iter().flat_map(|name| candidates(&folders, &sub, name)).find(|path| path.exists());
     match found {
@@ -35,6 +38,15 @@ pub(super) fn first_found(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
             search.names.join(", ")
         )
         .into()),
+    }
+}
+
+/// Returns the folder in which roles keep the files of a module.
+fn subdir(module: &str) -> &'static str {
+    match module {
+        _ if module.contains("template") => "templates",
+        _ if module.contains("var") => "vars",
+        _ => "files",
     }
 }
 

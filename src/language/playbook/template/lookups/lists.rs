@@ -44,11 +44,14 @@ pub(super) fn dict(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
 }
 
 /// `together`: the first items of all lists, then the second ones; null where a list is shorter.
-pub(super) fn together(terms: &[Json]) -> Vec<Json> {
+pub(super) fn together(terms: &[Json]) -> Result<Vec<Json>, Trouble> {
+    if terms.is_empty() {
+        return Err("needs at least one list".into());
+    }
     let lists: Vec<Vec<Json>> = terms.iter().map(as_list).collect();
     let longest = lists.iter().map(Vec::len).max().unwrap_or_default();
     let row = |at| lists.iter().map(|list| list.get(at).cloned().unwrap_or_default()).collect::<Vec<_>>();
-    (0..longest).map(|at| Json::from(items(&row(at)))).collect()
+    Ok((0..longest).map(|at| Json::from(items(&row(at)))).collect())
 }
 
 fn as_list(term: &Json) -> Vec<Json> {

@@ -14,10 +14,11 @@ mod tree;
 mod url;
 mod variables;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use serde_json::{Map, Value as Json};
 
+use super::about::About;
 use super::failure::Failure;
 use crate::ansible::Kind;
 use crate::inventory::truth;
@@ -73,6 +74,11 @@ pub(super) trait Around {
         Err(Trouble::Beyond)
     }
 
+    /// Returns the name of the task's module.
+    fn module(&self) -> Result<Option<String>, Trouble> {
+        Err(Trouble::Beyond)
+    }
+
     /// Returns the names of all variables.
     fn names(&self) -> Result<Vec<String>, Trouble> {
         Err(Trouble::Beyond)
@@ -96,7 +102,7 @@ pub(super) trait Around {
     }
 
     /// Renders a template file with additional variables; `header` holds the options of its first line `#jinja2:`.
-    fn rendered(&self, _path: &Path, _header: &str, _own: &Map<String, Json>) -> Result<Json, Trouble> {
+    fn rendered(&self, _about: About<'_>, _header: &str, _own: &Map<String, Json>) -> Result<Json, Trouble> {
         Err(Trouble::Beyond)
     }
 
@@ -208,6 +214,9 @@ const MOVED: &[&str] = &["cartesian", "filetree", "flattened"];
 pub(super) const FILTER: &str = "a filter of Ansible";
 pub(super) const TEST: &str = "a test of Ansible";
 
+/// The option of `env` that says that its `default` is undefined.
+pub(super) const NO_DEFAULT: &str = "_no_default";
+
 /// Looks something up.
 pub(super) fn run(name: &str, call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     match short(name) {
@@ -233,7 +242,7 @@ pub(super) fn run(name: &str, call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
         "sequence" => sequence::sequence(call),
         "subelements" => lists::subelements(call),
         "template" => files::template(call),
-        "together" => Ok(lists::together(call.terms)),
+        "together" => lists::together(call.terms),
         "unvault" => files::unvault(call),
         "url" => url::url(call),
         "varnames" => variables::varnames(call),

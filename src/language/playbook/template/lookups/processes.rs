@@ -4,7 +4,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value as Json;
 
-use super::{Call, Trouble};
+use super::{Call, NO_DEFAULT, Trouble};
 
 /// `env`: variables of the environment; `default` if one is not set, else empty text.
 pub(super) fn env(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
@@ -13,8 +13,15 @@ pub(super) fn env(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     if names.is_empty() {
         return Err("takes the name of a variable".into());
     }
-    let value = |name: &str| std::env::var_os(name.trim()).map(|value| Json::from(value.to_string_lossy()));
-    Ok(names.into_iter().map(|name| value(name).unwrap_or_else(|| default.clone())).collect())
+    let value = |term: &str| {
+        let name = term.split_whitespace().next().unwrap_or_default();
+        match std::env::var_os(name) {
+            Some(value) => Ok(Json::from(value.to_string_lossy())),
+            None if call.flag(NO_DEFAULT, false) => Err(Trouble::Undefined(name.to_owned())),
+            None => Ok(default.clone()),
+        }
+    };
+    names.into_iter().map(value).collect()
 }
 
 /// `pipe`: the output of shell commands that run on this machine in the playbook's folder, also in a check run.

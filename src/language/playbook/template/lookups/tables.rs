@@ -1,6 +1,7 @@
 //! Lookups in tables and settings files: `csvfile` and `ini`.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
+use std::path::Path;
 
 use configparser::ini::Ini;
 use serde_json::{Map, Value as Json};
@@ -31,6 +32,18 @@ impl Term {
         self.options.get(name).filter(|value| !value.is_null()).map_or_else(|| default.to_owned(), text_of)
     }
 
+    /// Reads a file in the term's `encoding`.
+    fn read(&self, call: &Call<'_>, path: &Path) -> Result<String, Trouble> {
+        match self.text("encoding", "utf-8").to_lowercase().replace(['-', '_'], "").as_str() {
+            "utf8" | "utf8sig" | "ascii" => read(call, path),
+            "iso88591" | "latin1" => {
+                let bytes = std::fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
+                Ok(bytes.into_iter().map(char::from).collect())
+            }
+            _ => Err("the encoding must be utf-8 or iso8859-1".into()),
+        }
+    }
+
     fn flag(&self, name: &str) -> bool {
         self.options.get(name).is_some_and(is_true)
     }
@@ -49,7 +62,7 @@ pub(super) fn csvfile(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     for term in call.texts()? {
         let term = Term::from_text(term, call)?;
         let path = find(call, "files", &term.text("file", "ansible.csv"))?;
-        let text = read(call, &path)?;
+        let text = term.read(call, &path)?;
         let delimiter = match term.text("delimiter", "TAB").as_str() {
             "TAB" | "\\t" => b'\t',
             sign => *sign.as_bytes().first().filter(|_| sign.len() == 1).ok_or("delimiter must be one character")?,
@@ -83,7 +96,7 @@ pub(super) fn ini(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     for term in call.texts()? {
         let term = Term::from_text(term, call)?;
         let path = find(call, "files", &term.text("file", "ansible.ini"))?;
-        let text = read(call, &path)?;
+        let text = term.read(call, &path)?;
         let (text, section) = match term.text("type", "ini").as_str() {
             "properties" => (format!("[properties]\n{text}"), "properties".to_owned()),
             "ini" => (text, term.text("section", "global")),
@@ -110,6 +123,20 @@ pub(super) fn ini(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     Ok(found)
 }
 
+/// Returns the first name that a section sets twice. Indented lines may continue a value, and do not count.
+fn repeated_name(text: &str, fold: impl Fn(&str) -> String) -> Option<String> {
+    let mut seen = HashSet::new();
+    for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with([' ', '\t', '#', ';'])) {
+        let name = fold(line.split(['=', ':']).next().unwrap_or_default().trim());
+        if line.starts_with('[') {
+            seen.clear();
+        } else if !seen.insert(name.clone()) {
+            return Some(name);
+        }
+    }
+    None
+}
+
 /// The settings of one section.
 struct Settings {
     /// The names in their order.
@@ -128,6 +155,9 @@ impl Settings {
         let own = sections.get(section).ok_or_else(|| format!("there is no section `{section}`"))?;
         let shared = sections.get("DEFAULT").into_iter().flatten();
         let fold = |name: &str| if term.flag("case_sensitive") { name.to_owned() } else { name.to_lowercase() };
+        if let Some(name) = repeated_name(text, fold) {
+            return Err(format!("`{name}` is set twice in one section"));
+        }
         let values: HashMap<String, Option<String>> =
             shared.chain(own).map(|(name, value)| (fold(name), value.clone())).collect();
         let empty = values.iter().find(|(_, value)| value.is_none()).map(|(name, _)| name.clone());

@@ -1,3 +1,0 @@
-- hosts: etcd
-  tasks: []
-  hosts: web
