@@ -64,11 +64,34 @@ fn cases(kind: &str) -> Vec<PathBuf> {
     files
 }
 
+/// Returns a playbook, or its faults and those that count only when a task runs.
 fn read(path: &Path) -> Result<Playbook, Vec<Problem>> {
     // Without the folders of whoever runs the tests.
     let search = Search { playbook: path.parent().unwrap().to_owned(), ..Search::default() };
     let source = Source::new(path, fs::read_to_string(path).unwrap());
-    playbook::Parser { vocabulary: &vocabulary(), search: &search }.playbook(&source).checked()
+    let playbook = playbook::Parser { vocabulary: &vocabulary(), search: &search }.playbook(&source);
+    let mut faults = playbook.faults.clone();
+    for play in &playbook.plays {
+        faults.extend(play.directives.flaws.clone());
+        play.sections().into_iter().for_each(|items| add_flaws(items, &mut faults));
+        faults.extend(play.handlers.iter().flat_map(|handler| handler.task.directives.flaws.clone()));
+    }
+    if faults.len() > playbook.faults.len() {
+        faults.sort_by_key(|fault| (fault.place.source.name != source.name, fault.place.start));
+    }
+    if faults.is_empty() { Ok(playbook) } else { Err(faults) }
+}
+
+fn add_flaws(items: &[Item], flaws: &mut Vec<Problem>) {
+    for item in items {
+        match item {
+            Item::Task(task) => flaws.extend(task.directives.flaws.clone()),
+            Item::Block(block) => {
+                flaws.extend(block.directives.flaws.clone());
+                [&block.block, &block.rescue, &block.always].into_iter().for_each(|items| add_flaws(items, flaws));
+            }
+        }
+    }
 }
 
 /// Compares each case with the answer beside it, and shows all differences before the test fails.

@@ -155,7 +155,8 @@ impl PreparedTask<'_> {
         };
         let mut end = TaskResult::from_answer(answer);
         end.delegated_to = delegated_to;
-        if matches!(pace, Ok(Pace::Within)) {
+        // A check run starts no job, but later tasks ask for its end.
+        if matches!(pace, Ok(Pace::Within)) || (matches!(pace, Ok(Pace::Waits)) && self.is_detached(scope)) {
             self.as_job(scope, &mut end, late);
         }
         if !end.diff.is_empty() {

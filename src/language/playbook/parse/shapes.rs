@@ -7,7 +7,6 @@ use super::Reader;
 use super::inlined::inlined;
 use crate::playbook::Expression;
 pub(super) use crate::playbook::template::is_template;
-use crate::playbook::tree::is_all_template;
 
 /// Returns whether a name is a valid variable name: a Python identifier in ASCII, as Ansible requires.
 pub(super) fn is_identifier(name: &str) -> bool {
@@ -279,6 +278,7 @@ impl Reader<'_> {
             return None;
         }
         let inner = text.strip_prefix("{{").and_then(|rest| rest.strip_suffix("}}")).map(str::to_owned);
+        let has_stray_braces = !is_only_quoted(inner.as_deref().unwrap_or(&text));
         if let Some(inner) = inner.filter(|inner| !is_template(inner) && !inner.contains("}}")) {
             text = inner.trim().to_owned();
             let message = format!("`{key}` is already an expression: the braces are not needed");
@@ -287,7 +287,7 @@ impl Reader<'_> {
             let message = format!("a template inside the quotes of `{key}` is not needed");
             self.warn(&node.place, message, format!("write `{key}: {plain}`"));
             text = plain;
-        } else if text.contains("{{") && !is_all_template(&text) && !is_only_quoted(&text) {
+        } else if has_stray_braces {
             let problem = Problem::new(&node.place, format!("braces inside the expression of `{key}`"));
             self.problems.push(problem.help("write names without braces: `x == y`, not `\"{{ x }}\" == y`"));
             return None;
@@ -305,7 +305,7 @@ fn is_only_quoted(expression: &str) -> bool {
             (Some(_), '\\') => drop(chars.next()),
             (Some(open), _) if open == c => quote = None,
             (None, '"' | '\'') => quote = Some(c),
-            (None, '{') if chars.peek() == Some(&'{') => return false,
+            (None, '{') if matches!(chars.peek(), Some('{' | '%')) => return false,
             _ => {}
         }
     }
