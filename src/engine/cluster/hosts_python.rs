@@ -56,7 +56,8 @@ fn need_python<'r>(engine: &Engine<'r>) -> BTreeMap<&'r str, Need<'r>> {
     for (play, planned) in engine.run.each_play() {
         each_with_directives(play, &mut |task, chain| {
             may_install |= task.args.to_json().to_string().contains("python");
-            let is_foreign = task.missing.is_none() && modules::find(&task.module).is_some_and(foreign::is_row);
+            let is_sound = task.missing.is_none() && task.directives.flaws.is_empty();
+            let is_foreign = is_sound && modules::find(&task.module).is_some_and(foreign::is_row);
             let inner = chain.get(1..).unwrap_or_default();
             let elsewhere =
                 chain.iter().any(|d| d.delegate_to.is_some()) || inner.iter().any(|d| d.connection.is_some());

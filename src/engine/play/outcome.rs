@@ -8,6 +8,7 @@ use crate::engine::live::library::Inclusion;
 use crate::engine::live::members::NOT_RUN;
 use crate::engine::run::halt::{Halt, cause_of, worst};
 use crate::events::{Cause, Fault, Status, VERBOSE_ALWAYS, reason};
+use crate::modules::conditions::as_registered;
 use crate::modules::{BECOME_REFUSED, Failure, Outcome, UNJUDGED};
 
 /// The text that replaces a result with `no_log`.
@@ -356,16 +357,6 @@ impl TaskResult {
             }
         }
         shown
-    }
-}
-
-/// Returns a message with Ansible's words for what is undefined, which playbooks look for.
-pub(super) fn as_registered(message: &str) -> String {
-    let parts = message.split_once("` is not defined").and_then(|(head, after)| Some((head.rsplit_once('`')?, after)));
-    let Some(((before, name), after)) = parts else { return message.to_owned() };
-    match name.rsplit_once('.') {
-        Some((owner, part)) => format!("{before}'{owner}' has no attribute '{part}'{after}"),
-        None => format!("{before}'{name}' is undefined{after}"),
     }
 }
 

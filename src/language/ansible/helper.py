@@ -480,6 +480,8 @@ class Helper:
     def _action(self, request: Json, variables: Json) -> Any:
         """Load the action plugin for a task: its own, or the one that sends a module to the host."""
         name, loader = request["name"], self._loader
+        if "-" in name:  # Ansible finds such a module only by its short name
+            name = name.removeprefix("ansible.legacy.")
         play = Play.load({"name": "quorate", "hosts": "all", "gather_facts": False}, loader=loader)
         task = Task.load({"action": name}, block=Block(play=play), loader=loader)
         task.args = each_string(request["args"], as_data)  # rendered by quorate

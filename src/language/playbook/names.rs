@@ -431,7 +431,7 @@ impl<'p> Finder<'p> {
             around.guarded.extend(self.templates.guarded(&expression.text, true));
         }
         for expression in list {
-            self.found(&expression.place, &expression.text, true, &around);
+            self.found(&expression.place, &expression.text, expression.is_bare(), &around);
         }
     }
 

@@ -49,6 +49,12 @@ pub struct Expression {
 }
 
 impl Expression {
+    /// Returns whether it is an expression indeed, and not a template with statements: `{% if … %}`.
+    #[must_use]
+    pub fn is_bare(&self) -> bool {
+        !self.text.starts_with("{%")
+    }
+
     /// Returns whether the operator wrote it as a template: `"{{ x }}"`. A text that such a template gives is an expression itself.
     #[must_use]
     pub fn is_in_braces(&self) -> bool {

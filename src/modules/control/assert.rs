@@ -89,11 +89,9 @@ fn holds(call: &Call<'_>, evaluator: &Evaluator<'_>, condition: &Node) -> Result
         }
         _ => condition.to_json().to_string(),
     };
-    let verdict = evaluator.judge(&[expression(place, &text)]).map_err(wrong)?;
-    for (_, kind) in &verdict.loose {
-        (call.say)(Kind::Warning { text: format!("{place}: the condition `{text}` gives {kind}, not true or false") })?;
-    }
-    Ok(verdict.holds())
+    let judged = evaluator.judge(&[expression(place, &text)]).map_err(wrong)?;
+    judged.warnings.into_iter().try_for_each(|text| (call.say)(Kind::Warning { text }))?;
+    Ok(judged.unmet.is_none())
 }
 
 fn refused(call: &Call<'_>, condition: &Node) -> Failure {

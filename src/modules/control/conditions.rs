@@ -31,6 +31,29 @@ impl Origins {
     }
 }
 
+/// The result of a list of conditions that must all hold.
+#[derive(Default)]
+pub struct Judged {
+    /// The index of the first condition that does not hold; later ones were not evaluated.
+    pub unmet: Option<usize>,
+    /// What the operator should know about those that were.
+    pub warnings: Vec<String>,
+}
+
+impl Judged {
+    fn of(verdict: &Verdict, conditions: &[Expression]) -> Self {
+        let loose = verdict.loose.iter().filter_map(|(index, kind)| {
+            let Expression { place, text } = conditions.get(*index)?;
+            Some(format!("{place}: the condition `{text}` gives {kind}, not true or false"))
+        });
+        Self { unmet: verdict.unmet, warnings: loose.collect() }
+    }
+
+    fn of_one(holds: bool, warning: Option<String>) -> Self {
+        Self { unmet: (!holds).then_some(0), warnings: Vec::from_iter(warning) }
+    }
+}
+
 /// Evaluates conditions with the variables of one host.
 pub struct Evaluator<'a> {
     /// The template engine.
@@ -41,26 +64,36 @@ pub struct Evaluator<'a> {
     pub origins: Arc<Origins>,
     /// The host.
     pub host: &'a str,
+    /// Whether a text that says "no" fails a condition in which it counts as true, as in `not x`. Otherwise that is a warning.
+    pub is_strict: bool,
 }
 
 impl<'a> Evaluator<'a> {
     pub(crate) fn of(call: &Call<'a>) -> Self {
-        Self { templates: call.templates, scope: call.scope, origins: call.fleet.kept().of(), host: call.host }
+        Self {
+            templates: call.templates,
+            scope: call.scope,
+            origins: call.fleet.kept().of(),
+            host: call.host,
+            is_strict: false,
+        }
     }
 
     /// Evaluates conditions like [`Templates::judge`]. A text that a condition in braces gives is a condition itself.
     ///
     /// # Errors
     /// Those of [`Templates::judge`], and such a text that the operator did not write.
-    pub fn judge(&self, conditions: &[Expression]) -> Result<Verdict, Problem> {
-        if !conditions.iter().any(Expression::is_in_braces) {
-            return self.templates.judge(conditions, self.scope);
+    pub fn judge(&self, conditions: &[Expression]) -> Result<Judged, Problem> {
+        if !conditions.iter().any(Expression::is_in_braces)
+            && let Ok(verdict) = self.templates.judge(conditions, self.scope)
+        {
+            return Ok(Judged::of(&verdict, conditions));
         }
-        let mut all = Verdict { unmet: None, loose: Vec::new() };
+        let mut all = Judged::default();
         for (index, condition) in conditions.iter().enumerate() {
-            let verdict = self.judge_one(condition)?;
-            all.loose.extend(verdict.loose.iter().map(|(_, kind)| (index, *kind)));
-            if !verdict.holds() {
+            let one = self.judge_one(condition)?;
+            all.warnings.extend(one.warnings);
+            if one.unmet.is_some() {
                 all.unmet = Some(index);
                 break;
             }
@@ -68,26 +101,39 @@ impl<'a> Evaluator<'a> {
         Ok(all)
     }
 
-    fn judge_one(&self, condition: &Expression) -> Result<Verdict, Problem> {
+    fn judge_one(&self, condition: &Expression) -> Result<Judged, Problem> {
         let Expression { place, text } = condition;
-        let direct = self.templates.judge(std::slice::from_ref(condition), self.scope);
+        let direct = self.as_written(condition);
         let value = match &direct {
-            Ok(verdict) if condition.is_in_braces() && !verdict.loose.is_empty() => {
+            Ok(judged) if condition.is_in_braces() && !judged.warnings.is_empty() => {
                 self.templates.evaluate(condition, self.scope)?
             }
-            // Several templates are not an expression, but they may give one.
+            // Several templates are not an expression, but they may give a bool.
             Err(_) if is_all_template(text) => self.templates.value(&text_node(place, text), self.scope)?,
             _ => return direct,
         };
         match value {
-            Value::Bool(holds) => Ok(Verdict { unmet: (!holds).then_some(0), loose: Vec::new() }),
+            Value::Bool(holds) if direct.is_err() && !condition.is_bare() => Ok(Judged::of_one(holds, None)),
             Value::String(given) if truth(given.trim()).is_none() && !given.is_empty() => {
                 if !self.is_written(&given, text) {
                     return Err(untrusted(place));
                 }
-                self.templates.judge(&[expression(place, &given)], self.scope)
+                self.as_written(&expression(place, &given))
             }
             _ => direct,
+        }
+    }
+
+    fn as_written(&self, condition: &Expression) -> Result<Judged, Problem> {
+        let conditions = std::slice::from_ref(condition);
+        match self.templates.judge(conditions, self.scope) {
+            Ok(verdict) => Ok(Judged::of(&verdict, conditions)),
+            Err(problem) if self.is_strict => Err(problem),
+            // If the condition has a value, the problem is a text that says "no".
+            Err(problem) => match self.templates.evaluate(condition, self.scope) {
+                Ok(Value::Bool(holds)) => Ok(Judged::of_one(holds, Some(problem.to_string()))),
+                _ => Err(problem),
+            },
         }
     }
 
@@ -137,6 +183,17 @@ impl<'a> Evaluator<'a> {
 #[must_use]
 pub fn is_about_undefined(message: &str) -> bool {
     message.contains("undefined") || message.contains("is not defined")
+}
+
+/// Returns a message with Ansible's words for what is undefined, which playbooks look for.
+#[must_use]
+pub fn as_registered(message: &str) -> String {
+    let parts = message.split_once("` is not defined").and_then(|(head, after)| Some((head.rsplit_once('`')?, after)));
+    let Some(((before, name), after)) = parts else { return message.to_owned() };
+    match name.rsplit_once('.') {
+        Some((owner, part)) => format!("{before}'{owner}' has no attribute '{part}'{after}"),
+        None => format!("{before}'{name}' is undefined{after}"),
+    }
 }
 
 /// Returns the problem with a text that is data, where an expression must be.

@@ -4,7 +4,7 @@ use serde_json::{Map, Value, json};
 
 use crate::contract::arguments::is_template;
 use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
-use crate::control::conditions::{Evaluator, is_about_undefined, text_node, untrusted};
+use crate::control::conditions::{Evaluator, as_registered, is_about_undefined, text_node, untrusted};
 use crate::events::Fault;
 use crate::inventory::{Node, NodeValue, Problem};
 use crate::transport::BoxFuture;
@@ -70,7 +70,8 @@ fn shown(call: &Call<'_>, var: &Value, written: &Node) -> Result<Map<String, Val
             None => (Value::from("<<Omit>>"), Some(format!("`{expression}` could not be omitted"))),
         },
         Err(problem) if is_about_undefined(&problem.message) => {
-            (Value::from("VARIABLE IS NOT DEFINED!"), Some(problem.message))
+            let why = as_registered(&problem.message);
+            (Value::from(format!("<< error 1 - {why} >>")), Some(why))
         }
         Err(problem) => return Err(problem),
     };

@@ -26,6 +26,9 @@ files:
         - debug: {msg: rescued}
       - {command: echo never, diff: perhaps, ignore_errors: yes}
       - {command: echo never, retries: some, when: false}
+      - {debug: , when: [true, ~, "{% if true %}{{ true }}{% endif %}"]}
+      - {debug: , when: not word, vars: {word: "false"}}
+      - {debug: {msg: "{{ item }}"}, with_items: " {{ [1] }} "}
       - {fail: , loop: [false, true], ignore_errors: "{{ item }}"}
       - block:
         - {command: echo a, notify: own}

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::engine::play::outcome::{TaskResult, as_registered};
+use crate::engine::play::outcome::TaskResult;
 use crate::engine::run::halt::halts;
 use crate::engine::run::scope::HostScope;
 use crate::events::{Diff, Fault, Kind, Status};
 use crate::inventory::Problem;
 use crate::modules::arguments::boolean;
+use crate::modules::conditions::as_registered;
 use crate::modules::{self, Failure};
 use crate::playbook::Expression;
 use crate::transport::LateOutput;
@@ -22,16 +23,10 @@ impl PreparedTask<'_> {
     /// Returns the result of a skipped task if its condition does not hold, and `None` if it does.
     pub(crate) fn skipped(&self, scope: &HostScope<'_>) -> Result<Option<TaskResult>, Failure> {
         let conditions: Vec<Expression> = self.chain.iter().flat_map(|d| d.when.iter().cloned()).collect();
-        let verdict = self.evaluator(scope).judge(&conditions);
-        let verdict = verdict.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))?;
-        for (index, kind) in &verdict.loose {
-            if let Some(condition) = conditions.get(*index) {
-                let place = &condition.place;
-                let text = &condition.text;
-                self.engine.warn_once(format!("{place}: the condition `{text}` gives {kind}, not true or false"));
-            }
-        }
-        let unmet = verdict.unmet.and_then(|index| conditions.get(index));
+        let judged = self.evaluator(scope).judge(&conditions);
+        let judged = judged.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))?;
+        judged.warnings.into_iter().for_each(|text| self.engine.warn_once(text));
+        let unmet = judged.unmet.and_then(|index| conditions.get(index));
         Ok(unmet.map(|condition| TaskResult::skipped(&condition.text)))
     }
 
@@ -140,7 +135,9 @@ impl PreparedTask<'_> {
     }
 
     pub(crate) fn holds(&self, conditions: &[Expression], scope: &HostScope<'_>) -> Result<bool, Problem> {
-        self.evaluator(scope).judge(conditions).map(|verdict| verdict.holds())
+        let judged = self.evaluator(scope).judge(conditions)?;
+        judged.warnings.into_iter().for_each(|text| self.engine.warn_once(text));
+        Ok(judged.unmet.is_none())
     }
 
     /// Calls the module once, and takes in what it has found.

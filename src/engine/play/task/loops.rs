@@ -2,12 +2,13 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::engine::play::outcome::{TaskResult, as_registered};
+use crate::engine::play::outcome::TaskResult;
 use crate::engine::run::halt::{Halt, halts};
 use crate::engine::run::scope::HostScope;
 use crate::events::{Fault, Kind, Status};
 use crate::inventory::Node;
 use crate::modules::Failure;
+use crate::modules::conditions::as_registered;
 use crate::modules::set_fact::check_names;
 use crate::playbook::LoopControl;
 use crate::playbook::template::text_of;

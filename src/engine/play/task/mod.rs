@@ -239,7 +239,13 @@ impl<'t> PreparedTask<'t> {
 
     /// Returns what evaluates conditions with these variables.
     fn evaluator<'s>(&'s self, scope: &'s HostScope<'_>) -> Evaluator<'s> {
-        Evaluator { templates: &self.engine.run.templates, scope, origins: self.engine.kept.of(), host: scope.host }
+        Evaluator {
+            templates: &self.engine.run.templates,
+            scope,
+            origins: self.engine.kept.of(),
+            host: scope.host,
+            is_strict: self.is_checked_strictly(),
+        }
     }
 
     /// Whether faults that are warnings elsewhere are errors here.

@@ -105,6 +105,12 @@ pub(super) fn first_word(line: &str) -> (&str, &str) {
 
 /// Returns the range of each word.
 fn words(line: &str) -> Result<Vec<Range<usize>>, usize> {
+    // For Ansible, a quote behind a backslash never counts, even if that backslash is escaped itself.
+    words_with(line, |c| c != '\\').or_else(|_| words_with(line, |_| true))
+}
+
+/// Returns the range of each word; `ends_escape` says whether a character behind a backslash is the last one that is escaped.
+fn words_with(line: &str, ends_escape: fn(char) -> bool) -> Result<Vec<Range<usize>>, usize> {
     let mut words = Vec::new();
     let mut start = None;
     let mut quote: Option<(char, usize)> = None;
@@ -114,7 +120,7 @@ fn words(line: &str) -> Result<Vec<Range<usize>>, usize> {
     while let Some((at, c)) = chars.next() {
         let next = chars.peek().map(|(_, c)| *c);
         if escaped {
-            escaped = false;
+            escaped = !ends_escape(c);
         } else if templates.is_empty() && c == '\\' {
             escaped = true;
         } else if c == '{' && matches!(next, Some('{' | '%' | '#')) {
@@ -228,6 +234,12 @@ mod tests {
     #[test]
     fn resolves_the_escapes_that_python_has() {
         assert_eq!(pairs(r"a=\x41\u00e9\b b=\d\x4\=\\n"), owned(&[("a", "Aé\x08"), ("b", r"\d\x4\=\n")]));
+    }
+
+    #[test]
+    fn a_quote_behind_two_backslashes_ends_a_value_only_if_no_other_does() {
+        assert_eq!(pairs(r#"a="b\\"c" d=e"#), owned(&[("a", r#"b\"c"#), ("d", "e")]));
+        assert_eq!(pairs(r#"a="b\\" d=e"#), owned(&[("a", r"b\"), ("d", "e")]));
     }
 
     #[test]

@@ -257,7 +257,8 @@ impl Reader<'_> {
             }
             _ => std::slice::from_ref(&entry.value),
         };
-        items.iter().filter_map(|item| self.expression(&entry.key, item)).collect()
+        let given = items.iter().filter(|item| !matches!(item.value, NodeValue::Null));
+        given.filter_map(|item| self.expression(&entry.key, item)).collect()
     }
 
     fn expression(&mut self, key: &str, node: &Node) -> Option<Expression> {
@@ -287,7 +288,7 @@ impl Reader<'_> {
             let message = format!("a template inside the quotes of `{key}` is not needed");
             self.warn(&node.place, message, format!("write `{key}: {plain}`"));
             text = plain;
-        } else if has_stray_braces {
+        } else if has_stray_braces && !text.starts_with("{%") {
             let problem = Problem::new(&node.place, format!("braces inside the expression of `{key}`"));
             self.problems.push(problem.help("write names without braces: `x == y`, not `\"{{ x }}\" == y`"));
             return None;

@@ -168,7 +168,7 @@ impl Reader<'_> {
             }
         }
         draft.lookup = Some(super::without_collection(name).to_owned());
-        draft.r#loop = Some((entry.value.clone(), entry.key_place.clone()));
+        draft.r#loop = Some((trimmed(&entry.value), entry.key_place.clone()));
     }
 
     fn finished(&mut self, draft: Draft, node: &Node, wrong_already: bool) -> Option<(Box<Task>, Vec<String>)> {
@@ -241,7 +241,7 @@ impl Reader<'_> {
                 None
             }
             NodeValue::Sequence(_) => Some(entry.value.clone()),
-            NodeValue::String(text, _) if is_template(text) => Some(entry.value.clone()),
+            NodeValue::String(text, _) if is_template(text) => Some(trimmed(&entry.value)),
             _ => Some(Node::new(&entry.value.place, NodeValue::Sequence(vec![entry.value.clone()]))),
         }
     }
@@ -311,5 +311,15 @@ fn not_a_list(node: &Node) -> Option<Problem> {
             let message = format!("`loop` must be a list or a template that gives one, found {}", kind(node));
             Some(Problem::new(&node.place, message))
         }
+    }
+}
+
+/// Returns the value of a `with_NAME:` without the blanks around a template, which would make a text of its list.
+fn trimmed(node: &Node) -> Node {
+    match &node.value {
+        NodeValue::String(text, style) if is_all_template(text) => {
+            Node { value: NodeValue::String(text.trim().to_owned(), *style), ..node.clone() }
+        }
+        _ => node.clone(),
     }
 }

@@ -5,4 +5,4 @@
     - command: id
       failed_when: "{{ a }} and {{ b }}"
     - command: id
-      until: "{% if x %}1{% endif %}"
+      until: "x == {% if x %}1{% endif %}"
