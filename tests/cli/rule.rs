@@ -39,7 +39,7 @@ const REFUSED: [(&str, &str); 25] = [
 ];
 
 /// Tasks with a fault at which Ansible may not stop.
-const WARNED: [&str; 24] = [
+const WARNED: [&str; 25] = [
     "- BROKEN, when: false}",
     "- BROKEN, when: inventory_hostname == 'h1'}",
     "- BROKEN, when: \"lookup('pipe', 'touch looked-up') == ''\"}",
@@ -49,6 +49,7 @@ const WARNED: [&str; 24] = [
     "- {block: [BROKEN}], rescue: [debug: ]}",
     "- {block: [debug: ], rescue: [BROKEN}]}",
     "- meta: end_host\n- BROKEN}",
+    "- fail:\n- BROKEN}",
     "- {command: id, register: r}\n- BROKEN, when: r.rc == 0}",
     "- set_fact: {flag: false}\n- BROKEN, when: flag}",
     "- debug: var=nowhere",

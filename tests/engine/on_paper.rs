@@ -58,7 +58,7 @@ fn encrypted_values_need_their_password_before_any_host_is_contacted() {
     for (vars, task) in [
         (format!("a: {{b: [{vault}]}}"), "debug: {msg: '{{ a.b }}'}".to_owned()),
         ("x: 1".to_owned(), format!("debug: {{msg: {vault}}}")),
-        (format!("ansible_become_password: {vault}"), "ping: ".to_owned()),
+        (format!("ansible_become_password: {vault}"), "{ping: , become: true}".to_owned()),
     ] {
         let said = refusals(&format!("- hosts: h1\n  vars: {{{vars}}}\n  tasks:\n  - {task}\n"), |_| {});
         assert!(said.contains("encrypted with Ansible Vault (vault ID `prod`), and no password was given"), "{said}");

@@ -66,7 +66,7 @@ impl<'r> Sites<'r> {
             facts_from: cached,
         };
         let start_at = run.options.start_at.as_deref();
-        let mut walk = Walk { run, sites, start_at, has_ended: false, stopped: Stopped::default() };
+        let mut walk = Walk { run, sites, start_at, has_ended: false, has_failed: false, stopped: Stopped::default() };
         for (index, before) in plays.iter().enumerate() {
             walk.play(index, before);
         }
@@ -120,6 +120,14 @@ impl Site<'_> {
             })
     }
 
+    fn is_plain_failure(&self) -> bool {
+        let is_caught = self.around.is_rescued || self.may_ignore_errors() || self.task.failed_when.is_some();
+        let has_condition = |directives: &&Directives| !directives.when.is_empty() || !directives.tags.is_empty();
+        let may_be_left_out =
+            self.around.is_optional || self.task.is_conditional() || self.chain.iter().any(has_condition);
+        self.task.module == "fail" && self.around.include.is_none() && !is_caught && !may_be_left_out
+    }
+
     fn may_make_files(&self, before: &BeforePlay<'_>) -> bool {
         let mut texts = Vec::new();
         texts_of(&self.task.args, &mut texts);
@@ -142,6 +150,8 @@ struct Walk<'r> {
     start_at: Option<&'r str>,
     /// Whether a `meta` task of the current play may have ended it for some host.
     has_ended: bool,
+    /// Whether the playbook itself has ended the run, with a `fail` that nothing prevents.
+    has_failed: bool,
     stopped: Stopped,
 }
 
@@ -192,10 +202,11 @@ impl<'r> Walk<'r> {
 
     fn task(&mut self, task: &'r Task, outer: Within<'_, 'r>) {
         self.start_at = self.start_at.filter(|name| !starts_at(task, name));
-        let is_optional = outer.around.is_optional || self.has_ended || self.start_at.is_some();
+        let is_optional = outer.around.is_optional || self.has_ended || self.has_failed || self.start_at.is_some();
         let around = Around { is_optional, ..outer.around };
         let number = self.add(task, within(outer.chain, &task.directives), Within { around, ..outer });
         self.has_ended |= task.module == "meta" && (action(task).starts_with("end_") || is_template(action(task)));
+        self.has_failed |= self.sites.all.get(number).is_some_and(Site::is_plain_failure);
         let Some(include) = &task.include else { return };
         let is_optional = is_optional || include.open || include.known.len() > 1;
         let around = Around { include: Some(number), is_optional, ..around };

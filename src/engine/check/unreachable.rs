@@ -1,7 +1,10 @@
 //! Whether settings with which a host cannot be reached stop the whole run.
 
-use crate::engine::run::reach::resolve;
+use crate::engine::run::nodes::innermost;
+use crate::engine::run::reach::{Resolved, resolve};
+use crate::inventory::NodeValue;
 use crate::modules::row::RunsOn;
+use crate::playbook::Directives;
 
 use super::before_play::BeforePlay;
 use super::problems::Weight;
@@ -16,12 +19,21 @@ pub(super) fn weight(rule: &Rule<'_>) -> Weight {
 }
 
 fn stops(rule: &Rule<'_>, index: usize, before: &BeforePlay<'_>) -> bool {
-    let failing = before.scopes().filter(|scope| resolve(scope, &[&before.play.directives]).is_err()).count();
-    let mut sites = rule.sites.all.iter().filter(|site| site.play == index);
-    if failing == 0 || failing < before.planned.hosts.len() {
-        return failing > 0 && sites.any(|site| site.is_strict);
+    let sites = || rule.sites.all.iter().filter(|site| site.play == index);
+    let routes: Vec<_> = before.scopes().map(|scope| resolve(&scope, &[&before.play.directives])).collect();
+    // The guard becomes root, whatever the task says.
+    let is_wrong = |route: &Result<Resolved, _>| route.as_ref().map_or(true, |route| route.become_fault.is_some());
+    if !routes.iter().any(is_wrong) {
+        return false;
     }
+    let fails_everywhere = |chain: &[&Directives]| {
+        let keyword = innermost(chain, |directives| directives.r#become.as_ref());
+        let becomes = keyword.map_or(rule.run.options.r#become, |node| matches!(node.value, NodeValue::Bool(true)));
+        let is_used = |route: &Resolved| route.vars.escalation.enabled.unwrap_or(becomes);
+        routes.iter().all(|route| is_wrong(route) && route.as_ref().map_or(true, is_used))
+    };
     let connects = |site: &Site<'_>| site.row().is_some_and(|row| row.place == RunsOn::Host) && !site.has_own_route();
-    before.play.gathering.task.is_some()
-        || sites.any(|site| site.is_strict || (connects(site) && rule.stops_the_run(site, Fault::OF_TASK)))
+    let stops = |site| connects(site) && fails_everywhere(&site.chain) && rule.stops_the_run(site, Fault::OF_TASK);
+    (before.play.gathering.task.is_some() && fails_everywhere(&[&before.play.directives]))
+        || sites().any(|site| site.is_strict || stops(site))
 }
