@@ -33,7 +33,7 @@ pub(super) fn plan(run: &Run) -> Result<(Vec<Planned>, Vec<String>), Vec<Problem
     for play in &run.playbook.plays {
         match plan_play(run, play, limit.as_ref(), &Store::default(), &mut found) {
             Ok(planned) => plays.push(planned),
-            Err(_) if has_late_hosts(run, play) => plays.push(Planned {
+            Err(_) if has_late_hosts(run, play) && !run.options.strict => plays.push(Planned {
                 name: as_text(&play.name.as_ref().unwrap_or(&play.hosts).to_json()),
                 skipped: Some("its hosts are known only when it starts".to_owned()),
                 folder: folder_of(run, play),
@@ -63,7 +63,9 @@ pub(crate) fn has_late_hosts(run: &Run, play: &Play) -> bool {
     if texts.is_empty() || play.rolling.is_some() || is_first(run, play) {
         return false;
     }
-    play.directives.vars.iter().for_each(|entry| texts_of(&entry.value, &mut texts));
+    let written = play.hosts.to_json().to_string();
+    let used = play.directives.vars.iter().filter(|entry| written.contains(&entry.key));
+    used.for_each(|entry| texts_of(&entry.value, &mut texts));
     texts.iter().any(|(text, _)| ["hostvars", "groups", "lookup", "query"].iter().any(|name| text.contains(name)))
 }
 

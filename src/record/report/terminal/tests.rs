@@ -162,7 +162,11 @@ fn debug_shows_its_message_and_others_do_with_v() {
 
 #[test]
 fn debug_shows_its_message_after_another_host_has_started_another_task() {
-    let text = printed(vec![task("debug"), task("ping"), ended("n1", Status::Ok, false, json!({"msg": "hello"}))]);
+    let mut end = ended("n1", Status::Ok, false, json!({"msg": "hello"}));
+    if let Kind::TaskEnded { place, .. } = &mut end {
+        "p.yml:3:5".clone_into(place);
+    }
+    let text = printed(vec![task("debug"), task("ping"), end]);
     assert!(text.contains("msg: hello"), "{text}");
 }
 
