@@ -21,6 +21,8 @@ mod options;
 mod past_runs;
 #[path = "cli/plan.rs"]
 mod plan;
+#[path = "cli/plays.rs"]
+mod plays;
 #[path = "cli/readers.rs"]
 mod readers;
 #[path = "cli/reports.rs"]
