@@ -3,7 +3,7 @@ note: >-
   Each item of an include's loop runs, also an equal one.
 runs:
 - []
-- [--tags, second]
+- [-t, second]
 files:
   pb.yml: |
     - hosts: h1:h2
