@@ -49,7 +49,7 @@ fn private_role_vars_decides_what_the_play_sees_of_a_role() {
 }
 
 #[test]
-fn nothing_rescues_an_included_file_that_is_not_a_list_of_tasks() {
+fn nothing_rescues_an_included_file_with_a_task_that_cannot_be_read() {
     for include in ["include_tasks: wrong.yml", "include_role: {name: nowhere, rescuable: false}"] {
         let quorate = play("", &format!("{{block: [{include}], rescue: [debug: {{msg: went on}}]}}"));
         let output = quorate.file("wrong.yml", "- {ping: , wehn: true}\n").run(&RUN);

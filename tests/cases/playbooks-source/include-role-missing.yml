@@ -1,7 +1,7 @@
 note: "A missing role fails the include. A block can rescue that, but the recap still counts a failure."
 runs:
 - args: []
-  differs: "a file that cannot be read fails the task that includes it, which can be rescued or ignored"
+  differs: "the include fails at once, whereas Ansible first reports it as ok"
 files:
   pb.yml: |
     - hosts: h1

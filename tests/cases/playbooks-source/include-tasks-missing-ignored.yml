@@ -1,4 +1,7 @@
 note: "`ignore_errors` on an include does not ignore a missing file."
+runs:
+- args: []
+  differs: "the include fails at once, whereas Ansible first reports it as ok"
 files:
   pb.yml: |
     - hosts: h1

@@ -1,7 +1,7 @@
 note: A file without a list of tasks fails the include.
 runs:
 - args: []
-  differs: "a file that cannot be read fails the task that includes it, which can be rescued or ignored"
+  differs: "the include fails at once, whereas Ansible first reports it as ok"
 files:
   pb.yml: |
     - hosts: h1

@@ -13,7 +13,8 @@ files:
       debugger: never
       tasks:
       - set_fact: {chosen: "{{ ansible_play_batch[:2] }}"}
-    - hosts: "{{ hostvars.h1.chosen }}"
+    - name: chosen
+      hosts: "{{ hostvars.h1.chosen }}"
       gather_facts: no
       force_handlers: no
       tasks:

@@ -176,7 +176,7 @@ fn has_run(end: &TaskResult) -> bool {
     end.status != Status::Skipped && !end.result.contains_key("unreachable")
 }
 
-/// Returns the halt for an included file that is not a valid list of tasks. As in Ansible, nothing can rescue that.
+/// Returns the halt for an included file with a task that cannot be read. As in Ansible, nothing can rescue that.
 fn unreadable_include(group: &Group<'_>, results: &[(String, TaskResult)]) -> Option<Halt> {
     group.task.include.as_ref()?;
     let (host, end) = results.iter().find(|(_, end)| end.is_binding && end.fault == Some(Fault::Input))?;

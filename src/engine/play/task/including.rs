@@ -203,14 +203,10 @@ fn lines(problems: &[Problem]) -> String {
     problems.iter().map(with_help).collect::<Vec<_>>().join("\n")
 }
 
-/// Returns the failure of `include_vars`, with the values that its result always has.
+/// Returns the failure of `include_vars`, with the values that playbooks ask for.
 fn without_variables(problem: &Problem) -> Failure {
     let message = with_help(problem);
-    let result = [
-        ("ansible_facts", Value::Object(Map::new())),
-        ("ansible_included_var_files", Value::Array(Vec::new())),
-        ("message", Value::from(message.as_str())),
-    ];
+    let result = [("ansible_included_var_files", Value::Array(Vec::new())), ("message", Value::from(message.as_str()))];
     Failure::new(Fault::Failed, message).with(result.into_iter().map(|(key, value)| (key.to_owned(), value)).collect())
 }
 

@@ -34,7 +34,7 @@ impl std::fmt::Debug for Including<'_> {
 pub struct NotIncluded {
     /// Everything that is wrong with it.
     pub problems: Vec<Problem>,
-    /// Whether a file or role does not exist, and nothing else is wrong.
+    /// Whether a file or role does not exist or is not a list, and nothing else is wrong.
     pub is_absent: bool,
 }
 

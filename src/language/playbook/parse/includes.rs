@@ -140,7 +140,14 @@ impl Reader<'_> {
 
     /// Reads a file of tasks that is included at `place`.
     pub(super) fn task_file(&mut self, path: PathBuf, place: &Place) -> Option<Block> {
-        let block = self.with_path(path, place, |reader, root| reader.item_list(root, "the file"))?;
+        let block = self.with_path(path, place, |reader, root| {
+            let items = reader.item_list(root, "the file");
+            if !matches!(root.value, NodeValue::Sequence(_) | NodeValue::Null) {
+                // Ansible treats a file that is not a list like one that does not exist.
+                reader.absent.extend(reader.problems.last().map(ToString::to_string));
+            }
+            items
+        })?;
         Some(Block { block, ..Block::new(place) })
     }
 

@@ -1,5 +1,5 @@
 note: >-
-  An earlier task may write the file that a task includes, and the imports in it see the include's item. `ignore_errors` does not ignore a missing role.
+  An earlier task may write the file that a task includes, and the imports in it see the include's item.
 files:
   pb.yml: |
     - hosts: h1
@@ -9,8 +9,6 @@ files:
       - include_tasks: made.yml
       - include_tasks: outer.yml
         loop: [a, b]
-      - include_role: {name: "{{ 'no' ~ 'where' }}"}
-        ignore_errors: yes
       - debug: {msg: end}
   outer.yml: |
     - import_tasks: "{{ item }}.yml"
