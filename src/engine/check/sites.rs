@@ -125,7 +125,7 @@ impl Site<'_> {
         let has_condition = |directives: &&Directives| !directives.when.is_empty() || !directives.tags.is_empty();
         let may_be_left_out =
             self.around.is_optional || self.task.is_conditional() || self.chain.iter().any(has_condition);
-        self.task.module == "fail" && self.around.include.is_none() && !is_caught && !may_be_left_out
+        self.task.module == "fail" && !is_caught && !may_be_left_out
     }
 
     fn may_make_files(&self, before: &BeforePlay<'_>) -> bool {
@@ -211,7 +211,10 @@ impl<'r> Walk<'r> {
         let is_optional = is_optional || include.open || include.known.len() > 1;
         let around = Around { include: Some(number), is_optional, ..around };
         let chain = within(outer.chain, &include.apply);
+        // The include may be skipped, so a `fail` in it ends only what it brings.
+        let has_failed = self.has_failed;
         include.known.iter().for_each(|block| self.block(block, Within { chain: &chain, around, ..outer }));
+        self.has_failed = has_failed;
     }
 
     /// Adds a site, and returns its number.
