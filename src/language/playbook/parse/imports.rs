@@ -18,7 +18,7 @@ use crate::playbook::{Block, Directives, Play, Shipped};
 pub(super) const PLAYBOOK: &str = "import_playbook";
 
 /// The maximum depth of nested imports; real playbooks need three or four.
-const DEPTH: usize = 48;
+const DEPTH: usize = 32;
 /// The maximum number of files that one playbook imports. Large ones with their roles have some thousands; a file imported twice on each of 16 levels would
 /// make 65 536.
 const FILES: usize = 50_000;

@@ -27,30 +27,32 @@ fn chain(folder: &Path, files: usize, times: usize) {
 }
 
 #[test]
-fn follows_imports_sixteen_deep_and_no_deeper() {
+fn follows_imports_thirty_two_deep_and_no_deeper() {
     let folder = tempfile::tempdir().unwrap();
-    chain(folder.path(), 15, 1);
+    chain(folder.path(), 31, 1);
     assert!(read(folder.path(), IMPORT).is_ok());
-    chain(folder.path(), 16, 1);
-    assert_eq!(refusals(folder.path(), IMPORT), ["more than 16 nested imports, or more than 10000 files in all"]);
+    chain(folder.path(), 32, 1);
+    assert_eq!(refusals(folder.path(), IMPORT), ["more than 32 nested imports, or more than 50000 files in all"]);
 }
 
 #[test]
-fn imports_ten_thousand_files_and_no_more() {
+fn imports_fifty_thousand_files_and_no_more() {
     let folder = tempfile::tempdir().unwrap();
-    chain(folder.path(), 13, 2);
+    chain(folder.path(), 15, 2);
     let found = refusals(folder.path(), IMPORT);
-    assert!(found.iter().all(|message| message.starts_with("more than 16 nested imports")), "{found:?}");
+    assert!(found.iter().all(|message| message.starts_with("more than 32 nested imports")), "{found:?}");
 }
 
 #[test]
-fn opens_nothing_but_files_with_a_playbooks_name() {
+fn opens_nothing_but_files_and_quotes_only_lists_of_another_extension() {
     let folder = tempfile::tempdir().unwrap();
     fs::create_dir(folder.path().join("t0.yml")).unwrap();
     assert!(refusals(folder.path(), IMPORT).concat().ends_with("it is not a file"));
     fs::write(folder.path().join("t0.txt"), "- ping:\n").unwrap();
     let text = IMPORT.replace("t0.yml", "t0.txt");
-    assert!(refusals(folder.path(), &text).concat().contains("its name must end in"));
+    assert!(read(folder.path(), &text).is_ok());
+    fs::write(folder.path().join("t0.txt"), "root: secret\n").unwrap();
+    assert!(refusals(folder.path(), &text).concat().ends_with("it is not a list in YAML"));
 }
 
 #[test]
