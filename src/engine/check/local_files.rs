@@ -17,7 +17,7 @@ use crate::playbook::{Role, Scope, Templates, Variable};
 
 use super::before_play::BeforePlay;
 use super::problems::{Findings, Weight};
-use super::role_files;
+use super::role_files::{self, Origin};
 use super::rule::{CaughtBy, Fault, Rule};
 use super::set_by_tasks::SetByTasks;
 use super::sites::Site;
@@ -87,7 +87,7 @@ impl TaskFiles<'_> {
                     entry.value = value.map_or_else(|| entry.value.clone(), |value| placed(&entry.value.place, value));
                 }
             }
-            role_files::in_written(self.row, self.role(), &mut args);
+            role_files::in_written(self.row, self.origin(), &mut args);
             // A fault inside a file is there to stay.
             let lasts =
                 |problem: &Problem| !may_be_made || problem.place.source.name != self.site.task.place.source.name;
@@ -99,8 +99,12 @@ impl TaskFiles<'_> {
     fn arguments(&self, scope: &Watched<'_>) -> Node {
         let mut args = filled(self.run, written(self.site.task, self.row), scope);
         as_numbers_were_written(&mut args, self.row, scope, self.late);
-        role_files::in_written(self.row, self.role(), &mut args);
+        role_files::in_written(self.row, self.origin(), &mut args);
         args
+    }
+
+    fn origin(&self) -> Origin<'_> {
+        Origin { role: self.role(), task: self.site.task, playbook_dir: &self.planned.folder }
     }
 
     fn role(&self) -> Option<&Role> {

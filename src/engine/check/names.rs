@@ -241,8 +241,12 @@ fn template_file(run: &Run, task: &Task, around: &Use) -> Option<Use> {
     let row = modules::find(&task.module).filter(|row| row.name == modules::template::ROW.name)?;
     // A file that cannot be read is reported by the check of local files.
     let mut args = as_written(task, row).into_owned();
-    role_files::in_written(row, around.role.as_deref(), &mut args);
     let dir = run.plays.get(around.play).map_or_else(|| run.options.playbook_dir(), |planned| planned.folder.clone());
+    role_files::in_written(
+        row,
+        role_files::Origin { role: around.role.as_deref(), task, playbook_dir: &dir },
+        &mut args,
+    );
     let place = modules::template::source(&args, &dir)?.ok()?;
     let source = run.templates.vault().source(std::sync::Arc::clone(&place.source)).ok()?;
     let place = Place::new(&source, 0, source.text.len());

@@ -60,7 +60,8 @@ async fn a_subset_and_a_filter_return_fewer_facts() {
         assert!(found.keys().all(|name| name.starts_with("ansible_user_")), "{filter}: {found:?}");
     }
     let failure = bench.fails(&ROW, "{gather_subset: [hardwear]}").await;
-    assert!(failure.msg.contains("did you mean `hardware`"), "{}", failure.msg);
+    assert!(failure.cause.to_string().contains("did you mean `hardware`"), "{}", failure.cause);
+    assert_eq!(failure.msg, "Bad subset 'hardwear' given to Ansible.");
     let problems = bench.preflight(&ROW, "{gather_subset: ['!hardwear', '{{ x }}', network]}");
     assert_eq!(problems.len(), 1);
 }
@@ -75,7 +76,7 @@ async fn a_program_with_facts_prints_them_or_fails_alone() {
     let facts = facts(&bench, "{gather_subset: [local], fact_path: $D/own, gather_timeout: 1}").await;
     let local = &facts["ansible_local"];
     assert_eq!(local["a b"], json!({"site": {"rack": "7"}}));
-    assert!(local["broken"].as_str().unwrap().ends_with("exit code 3"), "{local}");
+    assert!(local["broken"].as_str().unwrap().ends_with("broken.fact), rc: 3"), "{local}");
     assert!(local["slow"].as_str().unwrap().ends_with("did not finish in time"), "{local}");
 }
 
@@ -89,7 +90,7 @@ async fn an_old_busybox_limits_the_time_with_other_options() {
         let program = format!("#!/bin/sh\necho ran >>{}\necho 7\nexit 1\n", bench.path("runs").display());
         crate::program::install("/dev/stdin", &bench.path("own/site.fact"), &program);
         let facts = facts(&bench, "{gather_subset: [local, mounts], fact_path: $D/own}").await;
-        assert!(facts["ansible_local"]["site"].as_str().unwrap().ends_with("exit code 1"), "{knows}");
+        assert!(facts["ansible_local"]["site"].as_str().unwrap().ends_with("site.fact), rc: 1"), "{knows}");
         assert_eq!(read(bench.path("runs").to_str().unwrap()), "ran", "{knows}");
         let root = facts["ansible_mounts"].as_array().unwrap().iter().find(|mount| mount["mount"] == "/");
         assert!(root.is_none_or(|root| root["size_total"].as_u64().unwrap() > 0), "{knows}");

@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use serde_json::{Map, Value};
 
 use crate::engine::check::problems::with_help;
-use crate::engine::check::role_files;
+use crate::engine::check::role_files::{self, Origin};
 use crate::engine::run::scope::HostScope;
 use crate::events::Fault;
 use crate::inventory::Node;
@@ -20,7 +20,12 @@ impl PreparedTask<'_> {
     pub(super) fn arguments(&self, scope: &HostScope<'_>) -> Result<Map<String, Value>, Failure> {
         let rendered = self.rendered(scope).map_err(Failure::unjudged)?;
         let mut args = complete(self.row, rendered).map_err(|failure| self.with_place(failure))?;
-        role_files::in_arguments(self.row, self.own_role().map(AsRef::as_ref), &mut args);
+        let role = self.own_role().map(AsRef::as_ref);
+        role_files::in_arguments(
+            self.row,
+            Origin { role, task: self.task, playbook_dir: &scope.playbook_dir() },
+            &mut args,
+        );
         Ok(args)
     }
 

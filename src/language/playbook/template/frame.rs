@@ -79,6 +79,8 @@ pub(super) struct Frame<'a> {
     is_lazy: Cell<bool>,
     /// The first failure of such a part that the current template has used.
     met: RefCell<Option<Failure>>,
+    /// The place of the template whose lookup has started last.
+    looking_up: RefCell<Option<Place>>,
 }
 
 impl<'a> Frame<'a> {
@@ -94,6 +96,7 @@ impl<'a> Frame<'a> {
             shared: None,
             is_lazy: Cell::new(false),
             met: RefCell::default(),
+            looking_up: RefCell::default(),
         }
     }
 
@@ -332,6 +335,7 @@ impl<'a> Frame<'a> {
                 Some(Question::Changing) => changing = true,
                 Some(Question::Lookup { key, name, terms, options }) => {
                     let call = Call { terms: &terms, options: &options, around: self };
+                    self.looking_up.replace(Some(place.clone()));
                     questions.answer(key, self.using(|| lookups::run(&name, &call))?);
                 }
                 None => {

@@ -166,6 +166,12 @@ impl Templates {
         &self.shared.vault
     }
 
+    /// Removes and returns the warnings of lookups that name no value, which `no_log` need not hide.
+    #[doc(hidden)]
+    pub fn take_cautions(&self) -> Vec<String> {
+        self.shared.take_cautions()
+    }
+
     /// Removes and returns the warnings that templates and lookups have noted.
     #[doc(hidden)]
     pub fn take_warnings(&self) -> Vec<String> {

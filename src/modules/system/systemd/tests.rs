@@ -71,7 +71,9 @@ async fn a_reload_of_systemd_alone_is_no_change() {
 async fn a_missing_unit_fails_except_after_a_skipped_task_in_a_check_run() {
     let bench = bench();
     std::fs::remove_file(bench.path("known")).unwrap();
-    assert!(bench.fails(&ROW, "{name: etcd, state: started}").await.msg.contains("could not find"));
+    let failure = bench.fails(&ROW, "{name: etcd, state: started}").await;
+    assert!(failure.cause.to_string().contains("could not find"), "{}", failure.cause);
+    assert!(failure.msg.starts_with("Could not find the requested service etcd"), "{}", failure.msg);
     let bench = bench.checking(true);
     bench.fails(&ROW, "{name: etcd, state: started}").await;
     assert!(bench.ok(&ROW, "{name: etcd, state: started, daemon_reload: yes}").await.changed);

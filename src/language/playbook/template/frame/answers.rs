@@ -35,6 +35,13 @@ impl Around for Frame<'_> {
         }
     }
 
+    fn caution(&self, text: &str) -> Result<(), Trouble> {
+        if let (Some(shared), Some(place)) = (self.shared, &*self.looking_up.borrow()) {
+            shared.caution(format!("{place}: {text}"));
+        }
+        Ok(())
+    }
+
     fn module(&self) -> Result<Option<String>, Trouble> {
         Ok(self.scope.module().map(str::to_owned))
     }

@@ -79,6 +79,11 @@ pub(super) trait Around {
         Err(Trouble::Beyond)
     }
 
+    /// Warns about the place of the lookup. The text must not name a value, since it is also shown for a task with `no_log`.
+    fn caution(&self, _text: &str) -> Result<(), Trouble> {
+        Err(Trouble::Beyond)
+    }
+
     /// Returns the names of all variables.
     fn names(&self) -> Result<Vec<String>, Trouble> {
         Err(Trouble::Beyond)

@@ -26,9 +26,6 @@ pub(super) fn url(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     if let Some(option) = NOT_THERE.iter().find(|option| call.flag(option, false)) {
         return Err(format!("`{option}` is not supported").into());
     }
-    if !call.flag("validate_certs", true) {
-        return Err("certificates are always checked: set `ca_path` to the file with the authority to trust".into());
-    }
     let seconds = call.text("timeout").map_or(Ok(10.0), |text| text.parse::<f64>());
     let seconds = seconds.ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
     let follows = !matches!(call.text("follow_redirects").as_deref(), Some("no" | "none" | "false" | "False"));
@@ -41,7 +38,8 @@ pub(super) fn url(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     }
     let addresses = call.texts()?;
     if addresses.iter().any(|address| address.starts_with("https:")) {
-        config = config.tls_config(tls(call.text("ca_path"))?);
+        let tls = if call.flag("validate_certs", true) { tls(call.text("ca_path"))? } else { unchecked(call)? };
+        config = config.tls_config(tls);
     }
     let (agent, mut found) = (Agent::new_with_config(config.build()), Vec::new());
     for address in addresses {
@@ -85,6 +83,15 @@ fn tls(file: Option<String>) -> Result<TlsConfig, Trouble> {
     };
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     Ok(TlsConfig::builder().unversioned_rustls_crypto_provider(provider).root_certs(roots?).build())
+}
+
+/// Returns the settings for TLS that accept any certificate, and warns about them.
+fn unchecked(call: &Call<'_>) -> Result<TlsConfig, Trouble> {
+    call.around.caution(
+        "lookup `url` with `validate_certs=false`: the server's certificate is not checked, so others can read and change this request",
+    )?;
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+    Ok(TlsConfig::builder().unversioned_rustls_crypto_provider(provider).disable_verification(true).build())
 }
 
 fn usual() -> Result<PathBuf, String> {
@@ -168,7 +175,6 @@ mod tests {
             let call = Call { terms: &[json!("https://127.0.0.1:1/")], options: &options, around: &Nothing };
             url(&call).unwrap_err().to_string()
         };
-        assert!(refused(json!({"validate_certs": false})).contains("ca_path"));
         assert!(refused(json!({"ca_path": "/dev/null"})).contains("contains no certificate"));
         assert!(refused(json!({"timeout": "soon"})).contains("number of seconds"));
         let none = Map::new();
