@@ -1,5 +1,13 @@
 //! Values in files and templates: equal keys, and what templates say besides their result.
 
+use std::io::{self, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::sync::Arc;
+use std::thread;
+
+use rustls::pki_types::PrivateKeyDer;
+use rustls::{ServerConfig, ServerConnection, StreamOwned};
+
 use super::{Quorate, code, stderr, stdout};
 
 const RUN: [&str; 4] = ["run", "p.yml", "-i", "inv.yml"];
@@ -92,4 +100,51 @@ fn cached_facts_are_there_in_the_next_run_until_the_cache_is_flushed() {
         let said = stdout(&command.env("ANSIBLE_CONFIG", "ansible.cfg").output().unwrap());
         assert!(said.contains(&format!("got {expected}: a.j2 of 20")), "{said}");
     }
+}
+
+#[test]
+fn an_unchecked_certificate_is_accepted_with_one_warning_for_each_place() {
+    let quorate = Quorate::new();
+    let playbook = "- hosts: localhost
+  gather_facts: no
+  tasks:
+  - {uri: {url: '{{ address }}', validate_certs: no, use_proxy: no}, loop: [1, 2], no_log: yes}
+  - assert: {that: \"lookup('url', address, validate_certs=false, use_proxy=false) == 'hello'\"}
+    loop: [1, 2]
+  - set_fact: {word: \"{{ lookup('url', address, validate_certs=false, use_proxy=false) }}\"}
+    no_log: yes
+  - assert: {that: \"lookup('url', address, use_proxy=false, errors='ignore') is none\"}
+";
+    quorate.file("pb.yml", playbook);
+    let output = quorate.run(&["run", "pb.yml", "-e", &format!("address=https://127.0.0.1:{}/", serve())]);
+    let printed = stdout(&output) + &stderr(&output);
+    assert_eq!(code(&output), 0, "{printed}");
+    assert_eq!(printed.matches("certificate is not checked").count(), 3, "{printed}");
+}
+
+/// Starts a server with a self-signed certificate; returns its port.
+fn serve() -> u16 {
+    let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+    let key = PrivateKeyDer::Pkcs8(made.signing_key.serialize_der().into());
+    let builder = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
+    let builder = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
+    let config = Arc::new(builder.with_single_cert(vec![made.cert.der().clone()], key).unwrap());
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = listener.local_addr().unwrap().port();
+    // A client that checks the certificate ends its connection early.
+    thread::spawn(move || listener.incoming().flatten().for_each(|client| drop(answer(&config, client))));
+    port
+}
+
+fn answer(config: &Arc<ServerConfig>, client: TcpStream) -> io::Result<()> {
+    let mut stream = StreamOwned::new(ServerConnection::new(Arc::clone(config)).unwrap(), client);
+    let mut request = Vec::new();
+    while !request.ends_with(b"\r\n\r\n") {
+        let mut byte = [0];
+        stream.read_exact(&mut byte)?;
+        request.extend(byte);
+    }
+    stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\nConnection: close\r\n\r\nhello")?;
+    stream.conn.send_close_notify();
+    stream.flush()
 }

@@ -151,7 +151,8 @@ impl<'t> PreparedTask<'t> {
         }
         let warnings = self.engine.run.templates.take_warnings().into_iter().chain(self.engine.store.take_warnings());
         // The warning of a lookup may name its terms.
-        warnings.filter(|_| !end.hidden).for_each(|warning| self.engine.warn_once(warning));
+        let shown = warnings.filter(|_| !end.hidden).chain(self.engine.run.templates.take_cautions());
+        shown.for_each(|warning| self.engine.warn_once(warning));
         let reported = self.report_end(host, &end);
         // A single command is all there is to do on the host. Thousands of open connections would only cost memory.
         if self.engine.run.options.command == "exec" {
