@@ -42,7 +42,7 @@ fn options(dir: &Path, args: &[&str]) -> Result<Options, Vec<Problem>> {
                 let path = text.strip_prefix('@').map(|path| format!("@{}", dir.join(path).display()));
                 extra.push(path.unwrap_or_else(|| (*text).to_owned()));
             }
-            "-t" => tags.only = list(args.next().unwrap()),
+            "-t" | "--tags" => tags.only = list(args.next().unwrap()),
             "--skip-tags" => tags.skip = list(args.next().unwrap()),
             "-l" => options.limit = args.next().map(|limit| (*limit).to_owned()),
             "--start-at-task" => options.start_at = args.next().map(|name| (*name).to_owned()),

@@ -419,9 +419,9 @@ impl<'a> HostScope<'a> {
         value.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))
     }
 
-    /// Renders the arguments of the task. A date with a time stays as templates print it if the module keeps it, or writes it to a file.
+    /// Renders the arguments of the task. A date with a time stays as templates print it if the module keeps it, shows it, or writes it to a file.
     pub(crate) fn render_arguments(&self, node: &Node) -> Result<Value, Failure> {
-        if matches!(self.module(), Some("set_fact" | "add_host" | "copy")) {
+        if matches!(self.module(), Some("set_fact" | "add_host" | "copy" | "debug")) {
             return self.render(node);
         }
         let value = self.run.templates.arguments(node, self);

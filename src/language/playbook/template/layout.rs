@@ -177,8 +177,10 @@ impl Layout {
             return comment.get(comment.find('\n').unwrap_or(comment.len())..);
         }
         let (statement, rest) = statement.map(|line| line.split_once('\n').unwrap_or((line, "")))?;
-        // The line feed stays inside the tag, so that the lines keep their numbers.
-        made.extend(["{% ", statement.trim().trim_end_matches(':'), "\n+%}"]);
+        // Jinja also drops the empty lines that follow. They stay inside the tag, so that the lines keep their numbers.
+        let empty = rest.split_inclusive('\n').take_while(|line| line.trim().is_empty()).map(str::len).sum();
+        let (empty, rest) = rest.split_at_checked(empty)?;
+        made.extend(["{% ", statement.trim().trim_end_matches(':'), empty, "\n+%}"]);
         Some(rest)
     }
 

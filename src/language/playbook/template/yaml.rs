@@ -81,7 +81,10 @@ impl Style {
 
     fn is_flow<'v>(&self, mut parts: impl Iterator<Item = &'v Value>) -> bool {
         let is_scalar = |part: &Value| !matches!(part.kind(), ValueKind::Map | ValueKind::Seq | ValueKind::Iterable);
-        self.flow.unwrap_or_else(|| parts.all(|part| is_scalar(part) && self.scalars == ScalarStyle::Plain))
+        let is_block =
+            |part: &Value| self.secrets == Secrets::KeepEncrypted && part.as_str().and_then(ciphertext_of).is_some();
+        let is_plain = |part: &Value| is_scalar(part) && self.scalars == ScalarStyle::Plain && !is_block(part);
+        self.flow.unwrap_or_else(|| parts.all(is_plain))
     }
 }
 

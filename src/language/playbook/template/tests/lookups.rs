@@ -117,7 +117,7 @@ fn options_are_read_as_ansible_reads_them() {
     let options: Map<String, Value> = Map::new();
     assert!(Templates::new().lookup("csvfile", &[json!("a=b")], &options, &sample()).is_err());
     assert!(eval("lookup('file', 'x', errors='maybe')", &sample()).unwrap_err().message.contains("strict, warn"));
-    assert!(eval("lookup('dict', [1])", &sample()).unwrap_err().message.contains("expected a mapping"));
+    assert!(eval("lookup('dict', [1])", &sample()).unwrap_err().message.contains("expects a dictionary"));
 }
 
 #[test]
