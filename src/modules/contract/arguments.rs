@@ -14,6 +14,8 @@ use crate::contract::row::{Argument, Row, RunsOn, Shape};
 
 /// The key under which free-form text is stored.
 pub const FREE_FORM: &str = "_raw_params";
+/// The modules that ignore arguments they do not know, as in Ansible.
+const LENIENT: [&str; 2] = ["fetch", "raw"];
 
 /// Returns the arguments as written, with the `key=value` words (`creates=/x`) of free-form text as arguments of their
 /// own.
@@ -115,7 +117,7 @@ pub fn check_args(task: &Task, row: &Row) -> Vec<Problem> {
                 problems.extend(wrong_shape(row, argument, &entry.value));
             }
             // An argument that only other releases of Ansible have may be omitted here.
-            None if !row.open && !may_be_omitted(&entry.value) => problems.push(unknown(row, entry)),
+            None if !accepts_any(row) && !may_be_omitted(&entry.value) => problems.push(unknown(row, entry)),
             _ => {}
         }
     }
@@ -145,7 +147,11 @@ pub fn odd_args(task: &Task, row: &Row) -> Vec<Problem> {
     let mut problems = Vec::new();
     let mut seen: Vec<(&str, &Entry)> = Vec::new();
     for entry in task.args.as_mapping().unwrap_or_default() {
-        let Some(argument) = row.argument(&entry.key) else { continue };
+        let Some(argument) = row.argument(&entry.key) else {
+            let is_ignored = LENIENT.contains(&row.name) && entry.key != FREE_FORM;
+            problems.extend(is_ignored.then(|| unknown(row, entry)));
+            continue;
+        };
         if let Some((_, first)) = seen.iter().find(|(name, _)| *name == argument.name && !row.open) {
             let twice = format!("`{}` and `{}` are the same argument", first.key, entry.key);
             problems.push(Problem::new(&entry.key_place, twice).related(&first.key_place, "first given here"));
@@ -156,6 +162,11 @@ pub fn odd_args(task: &Task, row: &Row) -> Vec<Problem> {
         }
     }
     problems
+}
+
+/// Whether a module accepts arguments that its row does not list.
+fn accepts_any(row: &Row) -> bool {
+    row.open || LENIENT.contains(&row.name)
 }
 
 /// Returns the name under which a module gets an argument.
@@ -253,7 +264,7 @@ pub fn complete(row: &Row, rendered: Map<String, Value>) -> Result<Map<String, V
 
 /// Fails if the module does not have one of the arguments.
 fn check_names(row: &Row, rendered: &Map<String, Value>) -> Result<(), Failure> {
-    let is_known = |key: &str| row.open || row.argument(key).is_some() || (key == FREE_FORM && row.free_form.is_some());
+    let is_known = |key: &str| accepts_any(row) || row.argument(key).is_some() || (key == FREE_FORM && row.free_form.is_some());
     let mut unknown: Vec<&str> = rendered.keys().map(String::as_str).filter(|key| !is_known(key)).collect();
     let Some(first) = unknown.first() else { return Ok(()) };
     let failure = Failure::new(Fault::Failed, format!("{}: no argument `{first}`", row.name));

@@ -412,6 +412,10 @@ pub(super) fn guarded<'t>(tokens: &[Token<'t>]) -> BTreeSet<&'t str> {
                     break;
                 }
                 at = open - 1;
+                // `default` may pass on an undefined value, as it does with `b` in `a | default(b) | default(1)`.
+                if tokens.get(at).is_some_and(|t| matches!(t.text, "default" | "d")) {
+                    found.extend(names(inner));
+                }
             }
             if at >= 2 && tokens.get(at - 1).is_some_and(|t| t.text == "|") {
                 at -= 2;
