@@ -117,17 +117,18 @@ fn hardware_facts(host: &HostTexts) -> Facts {
 /// out.
 ///
 /// # Errors
-/// A word that names nothing, with the nearest known one.
+/// A word that asks for an unknown subset, with the nearest known one. As in Ansible, an unknown subset may be excluded.
 pub(super) fn chosen<'w>(words: impl IntoIterator<Item = &'w str>) -> Result<Vec<&'static Group>, String> {
     let mut wanted = Vec::new();
     let mut unwanted = Vec::new();
     for word in words {
         let name = word.trim_start_matches('!');
-        if !is_known(name) {
+        let is_excluded = name.len() < word.len();
+        if !is_excluded && !is_known(name) {
             let near = nearest(name, known()).map(|near| format!("; did you mean `{near}`?")).unwrap_or_default();
             return Err(format!("`{name}` is not a subset of facts{near}"));
         }
-        if name.len() < word.len() { unwanted.push(name) } else { wanted.push(name) }
+        if is_excluded { unwanted.push(name) } else { wanted.push(name) }
     }
     let all = (wanted.contains(&"all") && !unwanted.contains(&"all")) || (wanted.is_empty() && unwanted.is_empty());
     let minimal = wanted.contains(&"min") || !unwanted.contains(&"min");
@@ -175,6 +176,7 @@ mod tests {
         assert_eq!((all.len(), minimal.len()), (GROUPS.len(), 17));
         assert_eq!(names(&[]), all);
         assert_eq!(names(&["min"]), minimal);
+        assert_eq!(names(&["!all", "!any"]), minimal);
         assert_eq!(names(&["!hardware", "!facter"]), minimal);
         assert_eq!(names(&["all", "!hardware"]).len(), all.len() - 1);
         assert_eq!(names(&["network"]), [minimal.clone(), vec!["network"]].concat());
@@ -186,7 +188,7 @@ mod tests {
 
     #[test]
     fn a_misspelt_subset_is_refused() {
-        let why = chosen(["!hardwear"]).err().unwrap();
+        let why = chosen(["hardwear"]).err().unwrap();
         assert_eq!(why, "`hardwear` is not a subset of facts; did you mean `hardware`?");
     }
 }

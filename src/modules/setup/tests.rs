@@ -62,7 +62,7 @@ async fn a_subset_and_a_filter_return_fewer_facts() {
     let failure = bench.fails(&ROW, "{gather_subset: [hardwear]}").await;
     assert!(failure.cause.to_string().contains("did you mean `hardware`"), "{}", failure.cause);
     assert_eq!(failure.msg, "Bad subset 'hardwear' given to Ansible.");
-    let problems = bench.preflight(&ROW, "{gather_subset: ['!hardwear', '{{ x }}', network]}");
+    let problems = bench.preflight(&ROW, "{gather_subset: [hardwear, '!any', '{{ x }}', network]}");
     assert_eq!(problems.len(), 1);
 }
 
