@@ -39,7 +39,7 @@ const REFUSED: [(&str, &str); 25] = [
 ];
 
 /// Tasks with a fault at which Ansible may not stop.
-const WARNED: [&str; 25] = [
+const WARNED: [&str; 27] = [
     "- BROKEN, when: false}",
     "- BROKEN, when: inventory_hostname == 'h1'}",
     "- BROKEN, when: \"lookup('pipe', 'touch looked-up') == ''\"}",
@@ -62,6 +62,8 @@ const WARNED: [&str; 25] = [
     "- fetch: {src: /x, dest: missing, flat: true}\n- copy: {src: missing, dest: /x}",
     "- {ping: {nope: 1}, failed_when: false}",
     "- {ping: , notify: nobody}",
+    "- {command: id, check_mode: true, notify: nobody}",
+    "- fetch: {src: /x, dest: x, mode: '0600'}",
     "- {command: id creates=/x, notify: nobody}",
     "- service: {name: nginx, state: stopped}\n- BROKEN, when: false}",
     "- service: {name: etcd, state: stopped}\n- service: {name: etcd, state: started}\n- BROKEN, when: false}",

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use jiff::Zoned;
 
 use crate::ansible::Kind;
-use crate::engine::run::nodes::texts_of;
+use crate::engine::run::nodes::{innermost, texts_of};
 use crate::engine::run::prepared::Run;
 use crate::engine::run::window::window_end;
 use crate::inventory::{Node, NodeValue, Place, Problem, Source};
@@ -70,7 +70,7 @@ pub(super) fn problems(rule: &Rule<'_>) -> Findings {
             && let Some(known) = handlers.get(site.play).and_then(|known| known.as_ref())
         {
             let fails = |site: &Site<'_>, _: &Trial<'_>| {
-                rule.run.options.error_on_missing_handler && surely_changes(rule.run, site.task)
+                rule.run.options.error_on_missing_handler && surely_changes(rule.run, site)
             };
             let fault = Fault { caught_by: CaughtBy::Rescue, fails: &fails, ..Fault::OF_TASK };
             let weigh = || Some(rule.weigh([task], fault)).filter(|weight| *weight == Weight::Refusal);
@@ -108,12 +108,18 @@ fn of_missing(rule: &Rule<'_>, site: &Site<'_>, fault: Fault<'_>) -> Weight {
 }
 
 /// Whether a task reports a change whenever it succeeds.
-fn surely_changes(run: &Run, task: &Task) -> bool {
+fn surely_changes(run: &Run, site: &Site<'_>) -> bool {
+    let task = site.task;
+    let own_mode = innermost(&site.chain, |directives| directives.check_mode.as_ref());
+    if own_mode.map_or(run.options.check, |node| !matches!(node.value, NodeValue::Bool(false))) {
+        // A check skips the modules that it cannot predict.
+        return false;
+    }
     if let Some(conditions) = &task.changed_when {
         return conditions.iter().all(|condition| condition.text.eq_ignore_ascii_case("true"));
     }
     let may_be_done = || ["creates", "removes"].iter().any(|word| task.args.to_json().to_string().contains(word));
-    ["command", "shell", "raw", "script"].contains(&task.module.as_str()) && !run.options.check && !may_be_done()
+    ["command", "shell", "raw", "script"].contains(&task.module.as_str()) && !may_be_done()
 }
 
 /// Finds the problems with a task that `by` includes during the run, for which the include fails. Wrong arguments and keywords fail only the task

@@ -264,7 +264,8 @@ pub fn complete(row: &Row, rendered: Map<String, Value>) -> Result<Map<String, V
 
 /// Fails if the module does not have one of the arguments.
 fn check_names(row: &Row, rendered: &Map<String, Value>) -> Result<(), Failure> {
-    let is_known = |key: &str| accepts_any(row) || row.argument(key).is_some() || (key == FREE_FORM && row.free_form.is_some());
+    let is_known =
+        |key: &str| accepts_any(row) || row.argument(key).is_some() || (key == FREE_FORM && row.free_form.is_some());
     let mut unknown: Vec<&str> = rendered.keys().map(String::as_str).filter(|key| !is_known(key)).collect();
     let Some(first) = unknown.first() else { return Ok(()) };
     let failure = Failure::new(Fault::Failed, format!("{}: no argument `{first}`", row.name));
