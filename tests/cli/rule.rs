@@ -152,3 +152,13 @@ fn a_plan_lists_the_warnings_and_runs_no_task_that_a_check_run_would() {
     assert!(named < check.find("PLAY [").unwrap() && made.exists(), "{check}");
     assert!(check.contains("tasks with `check_mode: false` ran for real") && !check.contains("nothing"), "{check}");
 }
+
+#[test]
+fn a_keyword_of_a_play_refuses_the_run_only_if_it_cannot_be_rendered() {
+    for (serial, expected) in [("nowhere", 5), ("nowhere | default(other)", 5), ("1 if flag else nowhere", 0)] {
+        let output = with(&format!("  serial: '{{{{ {serial} }}}}'\n"), "- ping:").run(&CHECK);
+        assert_eq!(code(&output), expected, "{serial}\n{}", stderr(&output));
+    }
+    let chain = with("  serial: '{{ nowhere | default(other) | default(1) }}'\n", "- ping:").run(&CHECK);
+    assert_eq!((code(&chain), stderr(&chain).as_str()), (0, ""));
+}

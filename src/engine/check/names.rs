@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use crate::engine::run::nodes::{innermost, texts_of};
 use crate::engine::run::prepared::Run;
+use crate::engine::run::scope::keywords::synonym;
 use crate::engine::run::scope::{BUILT_IN, HostScope};
 use crate::engine::run::store::FACTS;
 use crate::inventory::{Node, Place, Problem};
@@ -19,6 +20,7 @@ use super::rule::{Fault, Moment, Rule};
 use super::set_by_tasks::facts;
 use super::sites::{Site, is_strict_play};
 use super::trial::Trial;
+use super::walk::each_with_directives;
 use super::{role_files, rounds};
 
 /// A template or expression of the playbook, or a template file, with the names in it.
@@ -81,10 +83,18 @@ impl Check<'_> {
             return Weight::Refusal;
         }
         match one.stage {
-            Stage::Play => Weight::Refusal,
-            Stage::Perhaps => Weight::Caution,
+            Stage::Play if is_certain || self.fails_for_play(named) => Weight::Refusal,
+            Stage::Play | Stage::Perhaps => Weight::Caution,
             _ => with_fault(named, is_certain, |fault| self.rule.weigh(self.tasks_of(one), fault)),
         }
+    }
+
+    /// Whether it is certain that a keyword of a play cannot be rendered.
+    fn fails_for_play(&self, named: &Named) -> bool {
+        let Some(before) = self.rule.plays.get(named.one.play) else { return false };
+        let scope = before.scope(before.planned.hosts.first().map_or("", String::as_str));
+        let may_come = |name: &str, is_there: bool| !is_there && self.defined.known.contains(name);
+        Trial::new(&scope, &may_come).fails(&named.one.text, &named.one.place, named.kind)
     }
 
     fn is_strict(&self, one: &Use) -> bool {
@@ -213,12 +223,15 @@ impl Defined {
         let set_later = defines(&run.playbook);
         let mut elsewhere = defined_names(run);
         elsewhere.extend(BUILT_IN.iter().map(|name| (*name).to_owned()));
-        elsewhere.extend(run.options.user.is_some().then(|| "ansible_user".to_owned()));
+        elsewhere.extend(of_keywords(run).map(str::to_owned));
         elsewhere.extend(run.playbook.lost.iter().cloned());
         let mut known = elsewhere.clone();
         known.extend(run.vars.values().flat_map(|vars| vars.keys()).collect::<HashSet<_>>().into_iter().cloned());
         known.extend(set_later.iter().cloned());
         known.extend(facts(run));
+        let synonyms: Vec<String> = synonyms(run, &known).map(str::to_owned).collect();
+        known.extend(synonyms.iter().cloned());
+        elsewhere.extend(synonyms);
         for play in &run.playbook.plays {
             play.each_task(&mut |task| elsewhere.extend(task.loop_control.index_var.clone()));
         }
@@ -234,6 +247,28 @@ impl Defined {
         let gathers = self.gathers.get(around.play).copied().unwrap_or(true);
         gathered_in(text, place, names, &self.known, gathers, around)
     }
+}
+
+/// Returns the variables that tasks may have from `remote_user` and from options of the command line.
+fn of_keywords(run: &Run) -> impl Iterator<Item = &'static str> {
+    let mut has_user = run.options.user.is_some();
+    for play in &run.playbook.plays {
+        each_with_directives(play, &mut |_, chain| has_user |= chain.iter().any(|own| own.remote_user.is_some()));
+    }
+    let key = run.options.identity.as_ref().map(|_| "ansible_private_key_file");
+    has_user.then_some("ansible_user").into_iter().chain(key)
+}
+
+/// Returns the other names of the connection's variables that are defined anywhere.
+fn synonyms(run: &Run, known: &BTreeSet<String>) -> impl Iterator<Item = &'static str> {
+    let mut all: BTreeSet<&'static str> = known.iter().filter_map(|name| synonym(name)).collect();
+    for play in &run.playbook.plays {
+        each_with_directives(play, &mut |_, chain| {
+            let entries = chain.iter().flat_map(|own| own.vars.iter().chain(&own.params));
+            all.extend(entries.filter_map(|entry| synonym(&entry.key)));
+        });
+    }
+    all.into_iter()
 }
 
 /// Returns the template file that a task names literally, as a use.

@@ -34,7 +34,7 @@ pub(crate) struct Resolved {
 pub(crate) fn resolve(scope: &HostScope<'_>, chain: &[&Directives]) -> Result<Resolved, Failure> {
     let options = &scope.run.options;
     let (vars, become_fault) = variables(scope)?;
-    let is_open = scope.get("ansible_connection").is_none() && !vars.local;
+    let is_open = scope.defined("ansible_connection").is_none() && !vars.local;
     let named = if is_open { scope.keyword(chain, |d| d.connection.as_ref())? } else { None };
     let is_local_in_task = named.as_ref().and_then(Value::as_str).map(is_local).transpose();
     let is_local_in_task = is_local_in_task.map_err(|why| Failure::new(Fault::Failed, why))? == Some(true);

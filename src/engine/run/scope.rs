@@ -20,6 +20,8 @@ use super::round::Turn;
 use super::store::{FACTS, Store};
 use super::vars_files::VarsFiles;
 
+pub(crate) mod keywords;
+
 /// The hosts of the play as its tasks see them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lists {
@@ -40,6 +42,8 @@ pub(crate) struct PlayScope<'a> {
     /// The folder of the playbook that contains the play.
     pub(crate) folder: &'a Path,
     pub(crate) vars: &'a [Entry],
+    /// The play's own keywords.
+    pub(crate) directives: &'a Directives,
     /// The variables from `vars_files`.
     pub(crate) files: &'a VarsFiles,
     pub(crate) lists: &'a Lists,
@@ -54,6 +58,7 @@ impl<'a> PlayScope<'a> {
             name: &planned.name,
             folder: &planned.folder,
             vars: &play.directives.vars,
+            directives: &play.directives,
             files: &planned.files,
             lists,
             turn: None,
@@ -168,7 +173,6 @@ pub(crate) static BUILT_IN: LazyLock<HashSet<&str>> = LazyLock::new(|| {
         FACTS,
         "ansible_failed_task",
         "ansible_failed_result",
-        "ansible_host",
         PLAYBOOK_PYTHON,
         INTERPRETER,
         DELEGATED,
@@ -184,7 +188,7 @@ pub(crate) static BUILT_IN: LazyLock<HashSet<&str>> = LazyLock::new(|| {
         "ansible_parent_role_names",
         "ansible_parent_role_paths",
     ];
-    MAGIC.iter().copied().chain(more).collect()
+    MAGIC.iter().copied().chain(more).chain(keywords::ALWAYS).collect()
 });
 
 impl<'a> HostScope<'a> {
@@ -263,7 +267,7 @@ impl<'a> HostScope<'a> {
     }
 
     /// Returns the definition of a variable that takes precedence. With `hash_behaviour = merge`, a mapping is merged with those below it.
-    fn defined(&self, name: &str) -> Option<Variable> {
+    pub(super) fn defined(&self, name: &str) -> Option<Variable> {
         if !self.run.options.merges_hashes {
             return LEVELS.into_iter().find_map(|level| self.definitions(level, name, 1).pop());
         }
@@ -509,12 +513,7 @@ impl Scope for HostScope<'_> {
         if name == MANAGED {
             return self.run.options.managed.clone().map(|text| Variable::Data(text.into()));
         }
-        if name == "ansible_user" && self.play.is_some() {
-            return self.run.options.user.clone().map(|user| Variable::Data(user.into()));
-        }
-        // A host without an address is reached by its inventory name. Tasks see that name, `hostvars` does not (ansible-core 2.19, tried).
-        (name == "ansible_host" && self.play.is_some() && !self.host.is_empty())
-            .then(|| Variable::Data(self.host.into()))
+        self.of_keywords(name)
     }
 
     fn names(&self) -> Vec<String> {
