@@ -15,7 +15,7 @@ mod text;
 
 #[doc(hidden)]
 pub use formats::json_text;
-use minijinja::value::{Kwargs, Value};
+use minijinja::value::{Kwargs, Rest, Value};
 use minijinja::{Environment, Error, ErrorKind};
 
 use super::rendering;
@@ -60,18 +60,24 @@ fn link(value: &Value, key: &Value) -> Result<Value, Error> {
 }
 
 /// `default(value='', boolean=false)`: with `boolean`, it also replaces values that are empty, null or false.
-fn default(value: &Value, other: Option<Value>, boolean: Option<Value>, options: Kwargs) -> Result<Value, Error> {
-    let other = match other {
-        Some(other) => other,
-        None => options.get::<Option<Value>>("default_value")?.unwrap_or_else(|| Value::from("")),
-    };
-    let boolean = match boolean {
-        Some(boolean) => boolean.is_true(),
-        None => options.get::<Option<Value>>("boolean")?.is_some_and(|b| b.is_true()),
-    };
-    options.assert_all_used()?;
+fn default(value: &Value, args: Rest<Value>, options: Kwargs) -> Result<Value, Error> {
+    let [other, boolean] = given(&args, &options, ["default_value", "boolean"])?;
+    let (other, boolean) = (other.unwrap_or_else(|| Value::from("")), boolean.is_some_and(|b| b.is_true()));
     let missing = value.is_undefined() || (boolean && !value.is_true());
     Ok(if missing { other } else { value.clone() })
+}
+
+/// Returns the arguments with these names, each given by its position or by its name.
+///
+/// A null or undefined argument counts as given. The engine's own optional arguments take it for absent.
+fn given<const N: usize>(args: &[Value], options: &Kwargs, names: [&str; N]) -> Result<[Option<Value>; N], Error> {
+    if args.len() > N {
+        return Err(Error::from(ErrorKind::TooManyArguments));
+    }
+    let mut args = args.iter().cloned();
+    let all = names.map(|name| args.next().or_else(|| options.get::<Value>(name).ok()));
+    options.assert_all_used()?;
+    Ok(all)
 }
 
 /// `mandatory(msg=none)`: fails if the value is undefined, with the message if there is one.

@@ -1,10 +1,10 @@
 //! Filters for numbers: `bool`, `int`, `float`, human-readable sizes, and `random`.
 
-use minijinja::value::{Kwargs, Value, ValueKind};
+use minijinja::value::{Kwargs, Rest, Value, ValueKind};
 use minijinja::{Environment, Error};
 
 use super::super::chance::Chance;
-use super::{known, wrong};
+use super::{given, known, wrong};
 use crate::inventory::truth;
 
 pub(super) fn add(env: &mut Environment<'static>) {
@@ -30,13 +30,10 @@ fn boolean(value: &Value) -> Result<bool, Error> {
 }
 
 /// `int(default=0, base=10)`: never fails, as in Jinja; `'3.7'` is 3, and text that is not a number gives the default.
-fn int(value: &Value, default: Option<Value>, base: Option<u32>, options: Kwargs) -> Result<Value, Error> {
-    let default = match default {
-        Some(default) => default,
-        None => options.get::<Option<Value>>("default")?.unwrap_or_else(|| Value::from(0)),
-    };
-    let base = base.map_or_else(|| options.get::<Option<u32>>("base"), |b| Ok(Some(b)))?.unwrap_or(10);
-    options.assert_all_used()?;
+fn int(value: &Value, args: Rest<Value>, options: Kwargs) -> Result<Value, Error> {
+    let [default, base] = given(&args, &options, ["default", "base"])?;
+    let default = default.unwrap_or_else(|| Value::from(0));
+    let base = base.map_or(Ok(10), u32::try_from)?;
     if !(2..=36).contains(&base) {
         return Err(wrong("int: the base must be from 2 to 36"));
     }
@@ -80,12 +77,9 @@ fn truncated(float: f64) -> Option<i128> {
 }
 
 /// `float(default=0.0)`: never fails.
-fn float(value: &Value, default: Option<Value>, options: Kwargs) -> Result<Value, Error> {
-    let default = match default {
-        Some(default) => default,
-        None => options.get::<Option<Value>>("default")?.unwrap_or_else(|| Value::from(0.0)),
-    };
-    options.assert_all_used()?;
+fn float(value: &Value, args: Rest<Value>, options: Kwargs) -> Result<Value, Error> {
+    let [default] = given(&args, &options, ["default"])?;
+    let default = default.unwrap_or_else(|| Value::from(0.0));
     let number = match known(value)?.kind() {
         ValueKind::Bool => Some(if value.is_true() { 1.0 } else { 0.0 }),
         ValueKind::Number => f64::try_from(value.clone()).ok(),
