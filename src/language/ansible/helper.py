@@ -17,6 +17,7 @@ import importlib
 import itertools
 import json
 import os
+import re
 import shutil
 import sys
 import tempfile
@@ -174,6 +175,8 @@ class Quorate:
 
     def send(self, message: Json) -> None:
         line = json.dumps(message, default=as_json, allow_nan=False)
+        if HUGE.search(line):  # quorate has no numbers of the size of an RSA key's modulus, so it gets their digits as text
+            line = json.dumps(json.loads(line, parse_int=lambda digits: digits if HUGE.search(digits) else int(digits)))
         with self._lock:
             ANSWERS.write(line + "\n")
 
@@ -208,6 +211,7 @@ class WarningCollector:
 
 
 QUORATE, PAYLOADS = Quorate(), Payloads()
+HUGE = re.compile(r"\d{309}")  # too many digits for a float
 
 
 class Variables:

@@ -55,7 +55,10 @@ fn texts(fields: &Map<String, Value>, name: &str) -> Vec<String> {
 impl Message {
     /// Reads a line; returns the number of the request that it is about, too.
     pub(super) fn read(line: &str) -> Option<(u64, Self)> {
-        let mut fields: Map<String, Value> = serde_json::from_str(line).ok()?;
+        let mut fields: Map<String, Value> = match serde_json::from_str(line) {
+            Ok(fields) => fields,
+            Err(error) => return Self::unreadable(line, &error),
+        };
         let id = fields.get("id")?.as_u64()?;
         if let Some(number) = fields.get("call").and_then(Value::as_u64) {
             return Some((id, Self::Call(number, fields)));
@@ -77,6 +80,13 @@ impl Message {
             }
         };
         Some((id, Self::Answer(answer)))
+    }
+
+    /// Fails the request of a line that cannot be read, which would otherwise wait forever.
+    fn unreadable(line: &str, error: &serde_json::Error) -> Option<(u64, Self)> {
+        let (_, rest) = line.split_once("\"id\": ")?;
+        let id = rest.split_once(',')?.0.parse().ok()?;
+        Some((id, Self::Answer(Err(Trouble::Failed(format!("its answer cannot be read: {error}"))))))
     }
 }
 
@@ -123,4 +133,16 @@ pub fn masked(text: String, secrets: &[String]) -> String {
         secrets.iter().filter(|secret| !secret.is_empty() && text.contains(*secret)).collect();
     found.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
     found.into_iter().fold(text, |text, secret| text.replace(secret, "********"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_answer_that_cannot_be_read_fails_its_request() {
+        for line in [r#"{"id": 7, "ok": "\udc80"}"#, r#"{"call": 1, "id": 7, "op": 1e999}"#] {
+            assert!(matches!(Message::read(line), Some((7, Message::Answer(Err(Trouble::Failed(_)))))), "{line}");
+        }
+    }
 }
