@@ -227,14 +227,19 @@ impl<'c> CallFleet<'c> {
         }
     }
 
-    /// Ends the commands of a call with `async`. Returns `false` if they must go on, since a member on the host is not simply running.
+    /// Ends the commands of a call with `async`. Returns `false` if they must go on, since they may be stopping or starting a member.
     async fn end_commands(&self) -> bool {
         let Some(host) = &self.marked else { return true };
         let members = &self.prepared.engine.members;
-        if !self.permissions.lock().permitted.is_empty() || members.has_to_finish(self.scope.host) {
+        let (has_turn, is_harmless) = {
+            let permissions = self.permissions.lock();
+            let is_quiet = permissions.watched.as_ref().is_none_or(|watched| watched.reading.effects.is_quiet());
+            (!permissions.permitted.is_empty(), is_quiet && permissions.opened.is_empty())
+        };
+        if has_turn || (!is_harmless && members.has_to_finish(self.scope.host)) {
             return false;
         }
-        let units = match self.asker().filter(|_| members.is_on(self.on)) {
+        let units = match self.asker().filter(|_| !is_harmless) {
             Some(asker) => asker.found(self.on).await.map(|found| found.units),
             None => Ok(Vec::new()),
         };
