@@ -139,9 +139,12 @@ impl<'f> PlayFleet<'f> {
         // What a task says with its own variables, such as `item`, cannot be said for other hosts.
         let of_task = |pick| Ok(scope.keyword(self.chain, pick).unwrap_or_default());
         let of_play = |pick| Ok(scope.keyword(self.chain.get(..1).unwrap_or_default(), pick).unwrap_or_default());
+        let own = escalation::by_task_variables(self.engine, &scope, self.chain);
         let r#become = match self.engine.members.is_root(host).filter(|_| self.as_root) {
             Some(true) if session.login().is_none() => None,
+            Some(_) if own.as_ref().is_some_and(escalation::Escalation::is_to_root) => own,
             Some(_) => Some(escalation::to_root(self.engine, &resolved, of_task, of_play)),
+            None if own.is_some() => own,
             None => escalation::becomes(self.engine, &resolved, of_task)?,
         };
         let sums = self.engine.connections.sums(host, &place);

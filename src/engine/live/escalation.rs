@@ -8,10 +8,13 @@ use secrecy::ExposeSecret as _;
 use serde_json::Value;
 
 use crate::engine::run::nodes::Pick;
-use crate::engine::run::reach::{Resolved, become_method};
+use crate::engine::run::reach::{Resolved, become_method, resolve};
+use crate::engine::run::scope::HostScope;
 use crate::events::Fault;
+use crate::inventory::connection::is_of_become;
 use crate::modules::Failure;
 use crate::modules::arguments::boolean;
+use crate::playbook::Directives;
 use crate::playbook::template::text_of;
 use crate::remote::{Become, BecomeCommand, BecomeMethod, RemoteHost};
 use crate::transport::Session;
@@ -27,8 +30,15 @@ pub(crate) struct Escalation {
     by: BecomeCommand,
 }
 
-/// How the last task on each host has become root, unless it has used sudo as usual. A task's own variables may say how, and the guard sees none
-/// of them.
+impl Escalation {
+    /// Whether the user is root.
+    pub(crate) fn is_to_root(&self) -> bool {
+        self.to.user == ROOT
+    }
+}
+
+/// How the last task on each host has become root, unless it has used sudo as usual. The guard also needs root after that task, when its keywords
+/// and variables no longer apply.
 #[derive(Default)]
 struct WaysToRoot(Mutex<HashMap<String, Escalation>>);
 
@@ -65,7 +75,7 @@ pub(crate) fn to_root(
 ) -> Escalation {
     let last = engine.kept.of::<WaysToRoot>().0.lock().get(&key(resolved)).cloned();
     let known = last
-        .or_else(|| becomes(engine, resolved, of_task).ok().flatten().filter(|task| task.to.user == ROOT))
+        .or_else(|| becomes(engine, resolved, of_task).ok().flatten().filter(Escalation::is_to_root))
         .or_else(|| escalation(engine, resolved, of_play).ok());
     let (password, by) = match known {
         Some(Escalation { to, by }) => (to.password, by),
@@ -74,9 +84,25 @@ pub(crate) fn to_root(
     Escalation { to: Become { user: ROOT.to_owned(), password }, by }
 }
 
+/// Returns how a task would become another user on a host by its own variables, if that is not sudo as usual. `chain` starts with the play.
+pub(crate) fn by_task_variables(
+    engine: &Engine<'_>,
+    host: &HostScope<'_>,
+    chain: &[&Directives],
+) -> Option<Escalation> {
+    let inner = chain.get(1..)?;
+    inner
+        .iter()
+        .flat_map(|directives| directives.vars.iter().chain(&directives.params))
+        .find(|entry| is_of_become(&entry.key))?;
+    let scope = HostScope { chain: inner, ..host.clone() };
+    let resolved = resolve(&scope, chain).ok()?;
+    becomes(engine, &resolved, |pick| scope.keyword(chain, pick)).ok()?.filter(|task| !task.by.is_usual())
+}
+
 /// Notes how a task becomes root, so that the guard can do the same.
 pub(crate) fn note_way_to_root(engine: &Engine<'_>, resolved: &Resolved, escalation: Option<&Escalation>) {
-    let Some(escalation) = escalation.filter(|escalation| escalation.to.user == ROOT) else { return };
+    let Some(escalation) = escalation.filter(|escalation| escalation.is_to_root()) else { return };
     let ways = engine.kept.of::<WaysToRoot>();
     if escalation.by.is_usual() {
         ways.0.lock().remove(&key(resolved));
