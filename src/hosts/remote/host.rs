@@ -228,10 +228,10 @@ impl RemoteHost {
         self
     }
 
-    /// Returns the host with a folder in which commands start.
+    /// Returns the host with a folder in which commands start, unless the command for `become` names one.
     #[must_use]
     pub fn starting_in(mut self, folder: Option<RemotePath>) -> Self {
-        self.folder = folder;
+        self.folder = folder.filter(|_| self.become_command.folder.is_none());
         self
     }
 
