@@ -89,7 +89,7 @@ module.exit_json(pin=module.params['pin'], text='x%sx' % module.params['pin'])
   tasks:
     - {unlock: {pin: '{{ item }}'}, loop: [73914628, 8264.1937, long-and-secret], register: long}
     - debug: {msg: 'later {{ long.results[2].pin }}'}
-    - assert: {that: long.results[0].pin == 73914000 + 628}
+    - assert: {that: 'long.results[0].pin == 73914000 + 628'}
     - unlock: {pin: zq7}
 ";
     let all = verbose(&[("library/unlock.py", module), ("pb.yml", play)]);

@@ -60,6 +60,8 @@ struct Found(Mutex<HashMap<String, String>>);
 pub(super) struct Wanted {
     /// The value of the variable or setting, if there is one.
     said: Option<String>,
+    /// Whether a variable says it.
+    is_variable: bool,
     fallback: Vec<String>,
 }
 
@@ -89,6 +91,7 @@ impl Wanted {
         let fallback = variables.get(FALLBACK).and_then(Value::as_array).into_iter().flatten();
         Self {
             said: variables.get(NAMED).and_then(Value::as_str).map(str::to_owned).or_else(|| ansible.interpreter()),
+            is_variable: variables.contains_key(NAMED),
             fallback: fallback.filter_map(Value::as_str).map(str::to_owned).collect(),
         }
     }
@@ -110,9 +113,10 @@ impl Wanted {
         })
     }
 
-    /// Adds the Python to the facts of a result, if it was searched for and the host does not have that fact.
+    /// Adds the Python to the facts of a result, if a variable has asked for the search and the host does not have that fact.
     pub(super) fn report(&self, call: &Call<'_>, python: &str, result: &mut Map<String, Value>) {
-        if self.named().is_none()
+        if self.is_variable
+            && self.named().is_none()
             && call.probe.name() == call.host
             && call.scope.get(DISCOVERED).is_none()
             && let Value::Object(facts) = result.entry("ansible_facts").or_insert_with(|| json!({}))
