@@ -219,7 +219,7 @@ async fn real_folder(call: &Call<'_>, folder: &RemotePath, shown: &Value) -> Res
         return Ok(real.unwrap_or_else(|| folder.clone()));
     }
     let mut result = result(shown.clone(), 0, "", "");
-    result.insert("rc".to_owned(), Value::Null);
+    result.shift_remove("rc");
     let failure =
         Failure::on(Fault::Failed, call.host, format!("chdir: cannot enter {folder}; the command was not run"));
     Err(failure.with(result).registered_as("Unable to change directory before execution."))

@@ -264,7 +264,7 @@ fn lines(now: &Stat, want: &Attributes, after: bool) -> String {
         }
     };
     let known = |name: &str, id: u32| if name.is_empty() { id.to_string() } else { name.to_owned() };
-    line("mode", format!("{:04o}", now.mode), want.mode.map(|mode| format!("{mode:04o}")));
+    line("mode", format!("0{:03o}", now.mode), want.mode.map(|mode| format!("0{mode:03o}")));
     line("owner", known(&now.owner, now.uid), want.owner.clone());
     line("group", known(&now.group, now.gid), want.group.clone());
     text

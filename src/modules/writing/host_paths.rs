@@ -136,7 +136,10 @@ pub async fn settle(row: &Row, args: &mut Map<String, Value>, probe: &Probe) -> 
         value.into_iter().for_each(|value| *value = Value::from(text.as_str()));
     }
     let respelled = given.into_iter().zip(absolute).map(|(given, absolute)| Respelled { given, absolute });
-    Ok(GivenPaths(respelled.filter(|path| path.given != path.absolute).collect()))
+    let mut respelled: Vec<Respelled> = respelled.filter(|path| path.given != path.absolute).collect();
+    // A path may begin with another, so messages get the longest one first.
+    respelled.sort_by_key(|path| std::cmp::Reverse(path.absolute.len()));
+    Ok(GivenPaths(respelled))
 }
 
 /// A path that the host must resolve.

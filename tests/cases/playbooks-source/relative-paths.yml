@@ -17,6 +17,8 @@ files:
       - {command: "true", args: {removes: out/none}}
       - {fetch: {src: out/a, dest: out/../got}}
       - {command: cat got/h1/out/a}
+      # quorate gives fetched files the mode 0600.
+      - {file: {path: got, state: absent}}
       - debug:
           msg:
           - "{{ [folder.path, copied.dest, inside.dest, hard.src, hard.dest, about.stat.path, read.source, read.content] }}"

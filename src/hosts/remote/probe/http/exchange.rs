@@ -37,10 +37,19 @@ pub(super) async fn ask(
     let (address, port) =
         route.proxy.as_ref().map_or((&request.address, request.port), |proxy| (&proxy.address, proxy.port));
     let mut tunnel = step(request, session.tunnel(address, port)).await?.map_err(no_tunnel)?;
-    match &route.proxy {
-        Some(proxy) if tls.is_some() => step(request, proxy.connect(&mut tunnel, request)).await??,
-        Some(proxy) => proxy.readdress(&mut message, request)?,
-        None => {}
+    if let Some(proxy) = &route.proxy {
+        let fault = |kind, what: String| Fault { kind, text: format!("the proxy {address}:{port}: {what}") };
+        if tls.is_some() {
+            let status = step(request, proxy.connect(&mut tunnel, &request.address, request.port)).await?;
+            let status = status.map_err(|error| fault(HttpErrorKind::Protocol, error.to_string()))?;
+            if !(200..300).contains(&status) {
+                return Err(fault(HttpErrorKind::Refused, format!("answers with status {status}")));
+            }
+        } else {
+            proxy
+                .readdress(&mut message, &request.url())
+                .map_err(|error| fault(HttpErrorKind::Request, error.to_string()))?;
+        }
     }
     let stream: Box<dyn ByteStream> = match tls {
         None => tunnel,
