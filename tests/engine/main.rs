@@ -4,6 +4,7 @@
 
 mod background;
 mod cluster;
+mod computed;
 mod doubts;
 mod facts;
 mod fixture;
