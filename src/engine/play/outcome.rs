@@ -167,6 +167,13 @@ impl TaskResult {
         self
     }
 
+    /// Returns the result as `async_status` passes it on. One that is secret says so again.
+    pub(super) fn for_job(&self) -> Map<String, Value> {
+        let mut result = self.result.clone();
+        result.extend(self.hidden.then(|| (NO_LOG.to_owned(), Value::from(true))));
+        result
+    }
+
     /// Adds a value that the playbook sees, and output does not show.
     pub(super) fn add_unshown(&mut self, key: &str, value: Value) {
         self.result.insert(key.to_owned(), value);

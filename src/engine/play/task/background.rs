@@ -116,7 +116,7 @@ impl PreparedTask<'_> {
         let id = new_id();
         end.result.extend([("finished".to_owned(), Value::from(true)), ("started".to_owned(), Value::from(true))]);
         if late.has_child() || self.is_detached(scope) {
-            self.engine.kept.of::<Jobs>().end(&id, end.result.clone(), late);
+            self.engine.kept.of::<Jobs>().end(&id, end.for_job(), late);
         }
         end.result.insert(ID.to_owned(), Value::from(id));
     }
@@ -135,6 +135,6 @@ impl PreparedTask<'_> {
             Ok(Some(plain)) => Box::pin(self.as_plain(&plain).call(&scope, Some(&late))).await.0,
             Err(failure) => Err(failure),
         };
-        self.engine.kept.of::<Jobs>().end(&job.id, TaskResult::from_answer(answer).result, late);
+        self.engine.kept.of::<Jobs>().end(&job.id, TaskResult::from_answer(answer).for_job(), late);
     }
 }
