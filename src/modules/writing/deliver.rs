@@ -1,6 +1,7 @@
 //! Writes one file on a host, with attributes, backup, validation and diff; shared by all modules that do so.
 
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 pub(crate) use base16ct::lower::encode_string as hex;
 use md5::Md5;
@@ -516,8 +517,11 @@ async fn validate(
 
 /// Keeps a copy of the file under Ansible's name for a backup, which has the time in it, and returns that name.
 async fn backup(call: &Call<'_>, change: &Change, dest: &RemotePath) -> Result<RemotePath, Failure> {
+    // Each of Ansible's modules has a process ID of its own, so two backups within a second have different names.
+    static MADE: AtomicU64 = AtomicU64::new(0);
     let now = jiff::Zoned::now().strftime("%Y-%m-%d@%H:%M:%S").to_string();
-    let name = format!("{}.{}.{now}~", dest.name(), std::process::id());
+    let number = u64::from(std::process::id()) + MADE.fetch_add(1, Ordering::Relaxed);
+    let name = format!("{}.{number}.{now}~", dest.name());
     let kept = dest.parent().join(&name);
     let ran = change.script(&format!("back up {dest}"), KEEP, &[dest.as_str(), kept.as_str()], None).await?;
     if ran.success() { Ok(kept) } else { Err(failed(call, dest, &format!("the backup failed: {}", ran.words()))) }
