@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::inventory::{Entry, NodeValue, Place, Problem, Source};
 
-use super::includes::{missing, vars_folders};
+use super::includes::{included_file, missing, vars_folders};
 use super::search::{Search, file_in};
 use super::{OfRoles, Parser, Reader};
 use crate::playbook::{Block, Directives, Handler, Item, Role, Scope, Task};
@@ -99,7 +99,7 @@ impl<'a> Parser<'a> {
         let parser: Parser<'_> = self;
         let by = parser.including(role);
         let folders = parser.reader_for(by).task_folders(place);
-        let path = folders.iter().find_map(|folder| file_in(folder, name)).unwrap_or_default();
+        let path = included_file(&folders, name).unwrap_or_default();
         parser.tasks_for(by, name, place).map(|included| (path, included)).map_err(|why| why.problems)
     }
 
@@ -119,7 +119,7 @@ impl<'a> Parser<'a> {
     pub fn tasks_for(self, by: Including<'a>, name: &str, place: &Place) -> Result<Included, NotIncluded> {
         let mut reader = self.reader_for(by);
         let folders = reader.task_folders(place);
-        let Some(path) = folders.iter().find_map(|folder| file_in(folder, name)) else {
+        let Some(path) = included_file(&folders, name) else {
             return Err(NotIncluded { problems: vec![missing(place, name, &folders)], is_absent: true });
         };
         let block = reader.task_file(path, place);

@@ -129,7 +129,7 @@ impl Reader<'_> {
                     ahead.add_to(include);
                 }
             }
-        } else if let Some(path) = folders.iter().find_map(|folder| file_in(folder, name)) {
+        } else if let Some(path) = included_file(&folders, name) {
             task.missing = self.read_ahead(true, |reader| reader.task_file(path, &node.place)).add_to(include);
         } else {
             // An earlier task may write the file.
@@ -262,6 +262,14 @@ pub(super) fn missing(place: &Place, name: &str, folders: &[PathBuf]) -> Problem
     let mut seen = std::collections::HashSet::new();
     folders.retain(|folder| seen.insert(folder.clone()));
     Problem::new(place, format!("there is no file `{name}` in {}", folders.join(", ")))
+}
+
+/// Returns the file that `include_tasks` names.
+///
+/// Ansible also looks in `tasks/` below the nearest folder, which need not exist. So `../x.yml` may be in the nearest folder itself.
+pub(super) fn included_file(folders: &[PathBuf], name: &str) -> Option<PathBuf> {
+    let found = folders.iter().find_map(|folder| file_in(folder, name));
+    found.or_else(|| file_in(folders.first()?, name.strip_prefix("../")?))
 }
 
 /// Returns the files that a path with templates may stand for.
