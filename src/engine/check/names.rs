@@ -224,6 +224,10 @@ impl Defined {
         let mut elsewhere = defined_names(run);
         elsewhere.extend(BUILT_IN.iter().map(|name| (*name).to_owned()));
         elsewhere.extend(of_keywords(run).map(str::to_owned));
+        if run.playbook.plays.iter().any(|play| play.gathering.task.is_some()) {
+            let facts = modules::setup::ROW.facts.iter().filter(|name| !name.starts_with("ansible_"));
+            elsewhere.extend(facts.map(|name| (*name).to_owned()));
+        }
         elsewhere.extend(run.playbook.lost.iter().cloned());
         let mut known = elsewhere.clone();
         known.extend(run.vars.values().flat_map(|vars| vars.keys()).collect::<HashSet<_>>().into_iter().cloned());
