@@ -101,11 +101,11 @@ const CASES: &[Case] = &[
         ..NONE
     },
     Case {
-        name: "a setting that would change what is done is refused",
-        files: &[("ansible.cfg", "[privilege_escalation]\nbecome_method = su\n")],
+        name: "a method of `become` in the settings that quorate lacks is refused where it is needed",
+        files: &[("ansible.cfg", "[privilege_escalation]\nbecome = yes\nbecome_method = doas\n")],
         tasks: "- command: touch {D}/ran\n",
         exit: 5,
-        says: "become_method",
+        says: "`doas` is not supported",
         made: &[("ran", None)],
         ..NONE
     },

@@ -54,6 +54,13 @@ fn localhost_needs_no_inventory_and_a_run_without_any_host_is_refused() {
 }
 
 #[test]
+fn localhost_has_its_host_vars_without_being_in_the_inventory() {
+    let quorate = Quorate::new();
+    quorate.file("here.yml", &HERE.replace("worked", "'{{ word }}'")).file("host_vars/localhost.yml", "word: mine\n");
+    assert!(stdout(&quorate.ending(0, "run here.yml")).contains("mine"));
+}
+
+#[test]
 fn a_missing_source_is_refused_where_the_run_would_do_half_of_its_work() {
     let quorate = Quorate::new();
     quorate.file("here.yml", HERE).file("both.yml", &format!("{HERE}{ALL}"));
@@ -126,7 +133,7 @@ fn an_inventory_that_is_written_as_yaml_or_toml_reads_back_the_same() {
     quorate.file("tagged.yml", "all: {hosts: {h: {raw: !unsafe '{{ x }}'}}}\n");
     assert_eq!(
         stdout(&quorate.ending(0, "inventory -i tagged.yml --host h -y -e a=b")),
-        "a: b\nraw: !unsafe \"{{ x }}\"\n\n"
+        "a: b\nraw: !unsafe \"{{ x }}\"\n"
     );
 }
 
@@ -168,9 +175,10 @@ fn host_lists_have_ranges_if_that_plugin_is_enabled() {
 fn likely_mistakes_that_ansible_accepts_are_warnings_unless_the_run_is_strict() {
     let quorate = Quorate::new();
     quorate.file("all.yml", ALL).file("misspelt", "h1 ansbile_user=x\n").file("ini.yml", "[web]\nh1\n");
-    quorate.file_with_mode("open", "h1\n", 0o666);
+    quorate.file("ports", "h1\nh2 ansible_port=many\n").file_with_mode("open", "h1\n", 0o666);
     for (words, warning) in [
         ("-i misspelt", "did you mean `ansible_user`?"),
+        ("-i ports -l h1", "`many` is not a port"),
         ("-i open", "every user on this machine can write"),
         ("-i ini.yml -l web,gone", "`gone`"),
         ("-i ini.yml -e word", "`word` is not `key=value`"),

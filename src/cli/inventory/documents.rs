@@ -141,7 +141,7 @@ impl Values {
         let template = NodeValue::String(source.text.clone(), ScalarStyle::Quoted);
         let text = Templates::new().value(&Node::new(&Place::new(&source, 0, 0), template), &Data(data));
         let text = text.map_err(|problem| io::Error::new(io::ErrorKind::InvalidData, problem.message))?;
-        let text = text.as_str().unwrap_or_default().to_owned();
+        let text = text.as_str().unwrap_or_default().trim_end_matches('\n').to_owned();
         Ok(self.tagged.iter().fold(text, |text, (word, tagged)| text.replacen(word, tagged, 1)))
     }
 }

@@ -10,8 +10,8 @@ const DEPTH: usize = 64;
 /// Reads the right side of `key=value`.
 ///
 /// `7`, `0x10`, `1.5`, `True`, `None`, `'text'`, `[1, 2]` and `{'a': 1}` mean the same as in Python; everything else (`true`, `007`,
-/// `a b`, `{"a": true}`) is the text itself. A tuple or a set becomes a list. A whole number beyond 64 bits and a complex number
-/// stay text, with all their digits. A value nested more than 64 levels deep is text too.
+/// `a b`, `{"a": true}`) is the text itself. A tuple or a set becomes a list. A whole number beyond 64 bits stays text, with all its
+/// digits, and so does a complex number. A value nested more than 64 levels deep is text too.
 pub(crate) fn from_literal(text: &str, place: &Place) -> Node {
     let mut reader = LiteralReader { rest: text.trim_start_matches([' ', '\t']), place };
     let value =
@@ -167,6 +167,11 @@ impl LiteralReader<'_> {
         let end = self.number_end();
         let written = self.rest.get(..end)?;
         self.rest = self.rest.get(end..)?;
+        if let Some(imaginary) = written.strip_suffix(['j', 'J']).and_then(float_value) {
+            let digits = super::python::float(imaginary);
+            let digits = digits.trim_end_matches(".0");
+            return Some(self.text(if sign == "-" { format!("(-0-{digits}j)") } else { format!("{digits}j") }));
+        }
         let value = number_value(sign, written)?;
         Some(self.node(value))
     }

@@ -47,7 +47,7 @@ pub struct Rules {
     pub needs_all_sources: bool,
     /// Whether a source that does not exist is skipped.
     pub skips_missing: bool,
-    /// Whether likely mistakes that Ansible accepts are only warnings: a misspelt connection variable, a file that every user can change, an
+    /// Whether likely mistakes that Ansible accepts are only warnings: a misspelt connection variable, an invalid port, a file that every user can change, an
     /// unknown name in a limit.
     pub is_lenient: bool,
     /// `always_show_stderr`: whether the standard error of a script that succeeds is shown.
