@@ -284,7 +284,7 @@ fn a_misspelt_host_or_group_is_shown_with_a_caret_and_the_nearest_name() {
     for (line, marked) in [
         ("run p.yml", "1 | - hosts: ectd\n  |          ^^^^\n"),
         ("run p.yml --limit n1", "1 | - hosts: ectd\n  |          ^^^^\n"),
-        ("run ping --strict --limit n1,ectd", "1 | n1,ectd\n  |    ^^^^\n"),
+        ("run ping --limit n1,ectd", "1 | n1,ectd\n  |    ^^^^\n"),
         ("exec all:&ectd -m ping", "1 | all:&ectd\n  |      ^^^^\n"),
         ("status --group ectd", "1 | ectd\n  | ^^^^\n"),
     ] {

@@ -62,8 +62,7 @@ pub(super) fn playbook(text: &Arc<Source>, connection: &Connection, search: &Sea
         play.any_errors_fatal = play.any_errors_fatal.take().or_else(|| fatal.clone());
         play.directives.connection = play.directives.connection.take().or_else(|| transport.clone());
         // Rolling plays and those that come with quorate choose their own order and time limits.
-        let file = &play.place.source.name;
-        if play.rolling.is_none() && Shipped::of(file).is_none_or(|shipped| shipped.path() != *file) {
+        if !playbooks::is_quorates_own(play) {
             play.strategy = play.strategy.take().or_else(|| strategy.clone());
             play.directives.timeout = play.directives.timeout.take().or_else(|| timeout.clone());
         }

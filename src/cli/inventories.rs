@@ -7,8 +7,8 @@ use parking_lot::Mutex;
 
 use super::arguments::Connection;
 use super::console::{self, refuse};
-use super::diagnostic;
 use super::exit::Exit;
+use super::{diagnostic, playbooks};
 use crate::ansible::Ansible;
 use crate::events::Fault;
 use crate::inventory::{Inventory, InventoryError, Rules, Sources, Warning, is_encrypted, is_host_list, written_path};
@@ -27,11 +27,14 @@ pub(super) struct Inventories(Mutex<Option<(PathBuf, Arc<Loaded>)>>);
 impl Inventories {
     /// Returns the inventory for a playbook in that folder, and prints its warnings.
     pub(super) fn of(&self, connection: &Connection, playbook: &Playbook, folder: &Path) -> Result<Inventory, Exit> {
+        if is_for_clusters(playbook) {
+            return read(connection, playbook, Some(folder));
+        }
         let known = self.0.lock().as_ref().filter(|(known, _)| known == folder).map(|(_, known)| Arc::clone(known));
         let loaded = match known {
             Some(known) => known,
             None => {
-                let loaded = Arc::new(load(connection, Some(folder))?);
+                let loaded = Arc::new(load(connection, Some(folder), false)?);
                 *self.0.lock() = Some((folder.to_path_buf(), Arc::clone(&loaded)));
                 loaded
             }
@@ -42,15 +45,22 @@ impl Inventories {
 
 /// Reads the inventory for a playbook, and prints its warnings.
 pub(super) fn read(connection: &Connection, playbook: &Playbook, folder: Option<&Path>) -> Result<Inventory, Exit> {
-    checked(load(connection, folder)?, connection, playbook)
+    checked(load(connection, folder, is_for_clusters(playbook))?, connection, playbook)
 }
 
-fn load(connection: &Connection, playbook_dir: Option<&Path>) -> Result<Loaded, Exit> {
+/// Whether the playbook has a rolling play, or one that comes with quorate. There a misspelt `--limit '!etcd2'` could stop the wrong member, so
+/// such a playbook is always strict about its inventory.
+fn is_for_clusters(playbook: &Playbook) -> bool {
+    playbook.plays.iter().any(playbooks::is_quorates_own)
+}
+
+fn load(connection: &Connection, playbook_dir: Option<&Path>, is_strict: bool) -> Result<Loaded, Exit> {
     let paths: Vec<PathBuf> = connection.inventory.iter().map(|source| path_of(source)).collect();
     let ansible = Ansible::of(connection.ansible_python.clone(), playbook_dir.unwrap_or(Path::new("")));
     let sources = Sources { paths: &paths, playbook_dir, vault: connection.vault.vault.clone(), ansible };
     let mut rules = for_plugins(&connection.inventories.rules, &connection.extra_vars, false);
     rules.skips_missing = true;
+    rules.is_lenient &= !is_strict;
     Inventory::from_sources_by(&sources, &rules).map_err(|error| fault(&error))
 }
 
@@ -79,20 +89,20 @@ fn checked(loaded: Loaded, connection: &Connection, playbook: &Playbook) -> Resu
     let is_here = |pattern: &str| inventory.is_implicit(pattern.trim());
     let needs_hosts = playbook.plays.iter().any(|play| !play.hosts.as_str().is_some_and(is_here));
     let (set, defaults) = (&connection.inventories, &connection.defaults);
-    let is_unattended = defaults.is_strict || defaults.is_job;
+    let needs_all = defaults.is_strict || defaults.is_job || is_for_clusters(playbook);
     let paths = connection.inventory.iter().map(|source| path_of(source));
     for missing in paths.filter(|path| !path.exists() && !is_host_list(path)) {
         // With a part of the hosts, or without those that were asked for, the run would do half of its work and end with 0.
         let matters = !inventory.is_empty() || (set.are_named && needs_hosts);
         let error = InventoryError::missing(&missing);
-        if is_unattended || (matters && !set.accepts_missing) {
+        if needs_all || (matters && !set.accepts_missing) {
             return Err(fault(&error));
         }
         warn(vec![Warning { message: error.to_string(), place: None }]);
     }
     if inventory.is_empty() && needs_hosts {
         let what = if connection.inventory.is_empty() { "no inventory given" } else { "the inventory has no hosts" };
-        if is_unattended {
+        if needs_all {
             return Err(refuse(Fault::Input, &format!("{what}\n  help: {HOW_TO_NAME}")));
         }
         if !set.hides_emptiness {

@@ -7,7 +7,7 @@ use comfy_table::{Table, presets};
 use super::console;
 use super::exit::Exit;
 use crate::inventory::nearest;
-use crate::playbook::{SHIPPED, Shipped};
+use crate::playbook::{Play, SHIPPED, Shipped};
 use crate::report::escaped_line;
 
 /// Lists them, or prints one.
@@ -53,4 +53,10 @@ pub(super) fn meant(path: &Path) -> Option<String> {
     } else {
         format!("did you mean `{near}`, which comes with quorate?")
     })
+}
+
+/// Whether a play is one that Ansible would not run: a rolling play, or one that comes with the program.
+pub(super) fn is_quorates_own(play: &Play) -> bool {
+    let file = &play.place.source.name;
+    play.rolling.is_some() || Shipped::of(file).is_some_and(|shipped| shipped.path() == *file)
 }
