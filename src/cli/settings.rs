@@ -28,8 +28,7 @@ use crate::transport::SshArgumentText;
 const GATHERINGS: [(&str, Gathering); 3] =
     [("implicit", Gathering::Implicit), ("explicit", Gathering::Explicit), ("smart", Gathering::Smart)];
 
-const VARS_ROOTS: [(&str, VarsRoot); 3] =
-    [("top", VarsRoot::Top), ("bottom", VarsRoot::Bottom), ("all", VarsRoot::All)];
+const VARS_ROOTS: [(&str, VarsRoot); 3] = [("top", VarsRoot::Top), ("bottom", VarsRoot::Role), ("all", VarsRoot::Role)];
 
 /// Applies the settings to everything that the command line leaves open, and reads the vault passwords. `connection.defaults` must say whether
 /// the command is strict.
@@ -262,8 +261,6 @@ fn for_plays(setting: &Setting, defaults: &mut Defaults) -> Result<bool, String>
         "fact_caching_timeout" => defaults.cache.seconds = Some(setting.number()?),
         "executable" => defaults.variables.push(("ansible_shell_executable", setting.value.clone())),
         "facts_modules" => defaults.variables.push(("ansible_facts_modules", setting.value.clone())),
-        "async_dir" => defaults.variables.push(("ansible_async_dir", setting.value.clone())),
-        "inject_invocation" => defaults.variables.push(("ansible_inject_invocation", setting.is_on().to_string())),
         "module_name" => defaults.module = text,
         "module_args" => defaults.module_arguments = text,
         "poll_interval" => defaults.poll = Some(setting.number()?),

@@ -189,3 +189,52 @@ fn likely_mistakes_that_ansible_accepts_are_warnings_unless_the_run_is_strict() 
     }
     assert!(stderr(&quorate.ending(5, "run all.yml -i ini.yml -l wbe")).contains("did you mean `web`?"));
 }
+
+#[test]
+fn a_play_sees_the_group_vars_beside_its_own_playbook() {
+    let quorate = Quorate::new();
+    let play = |that: &str| format!("- {{hosts: all, gather_facts: false, tasks: [assert: {{that: [{that}]}}]}}\n");
+    quorate.file("inv/hosts", "h1 ansible_connection=local\n").file("group_vars/all.yml", "top: 1\nboth: top\n");
+    quorate.file("sub/group_vars/all.yml", "sub: 1\nboth: sub\n");
+    quorate.file("sub/p.yml", &play("top is undefined, sub == 1, both == 'sub', hostvars.h1.both == 'sub'"));
+    let top = play("top == 1, sub is undefined, both == 'top', hostvars.h1.both == 'top'");
+    quorate.file("site.yml", &format!("- import_playbook: sub/p.yml\n{top}"));
+    quorate.ending(0, "run site.yml -i inv/hosts");
+    // What guards need stays visible.
+    quorate.file("group_vars/all.yml", "etcd_unit: own\n").file("sub/p.yml", &play("etcd_unit == 'own', sub == 1"));
+    quorate.file("site.yml", "- import_playbook: sub/p.yml\n").ending(0, "run site.yml -i inv/hosts");
+    quorate
+        .file("roles/r/group_vars/all.yml", "both: role\n")
+        .file("roles/r/tasks/main.yml", "- assert: {that: both == 'role'}\n");
+    quorate.file("role.yml", "- {hosts: all, gather_facts: false, roles: [r]}\n");
+    quorate.ending(0, "ANSIBLE_PLAYBOOK_VARS_ROOT=bottom run role.yml -i inv/hosts");
+}
+
+#[test]
+fn a_refreshed_inventory_has_new_hosts_and_keeps_those_of_tasks() {
+    let quorate = Quorate::new();
+    let site = "- hosts: all\n  connection: local\n  gather_facts: false\n  tasks:\n    - add_host: {name: added}\n    \
+        - copy: {content: 'new.invalid word=fresh', dest: '{{ playbook_dir }}/hosts'}\n    - meta: refresh_inventory\n    - fail:\n\
+        - {hosts: new.invalid, connection: local, gather_facts: false, tasks: [debug: {msg: '{{ word }} {{ groups.all | join(\"+\") }}'}]}\n";
+    quorate.file("hosts", "old.invalid\n").file("site.yml", site);
+    assert!(stdout(&quorate.ending(0, "run site.yml -i hosts")).contains("fresh new.invalid+added"));
+}
+
+#[test]
+fn a_pattern_that_matches_nothing_ends_the_run_if_the_setting_says_so() {
+    let quorate = Quorate::new();
+    let adds = "- {hosts: localhost, gather_facts: false, tasks: [add_host: {name: h1, groups: late}]}\n";
+    quorate.file("late.yml", &format!("{adds}{}", ALL.replace("all", "late")));
+    quorate.file("never.yml", &format!("{HERE}{}", ALL.replace("all", "never")));
+    quorate.ending(0, "ANSIBLE_HOST_PATTERN_MISMATCH=error run late.yml");
+    assert!(stderr(&quorate.ending(5, "ANSIBLE_HOST_PATTERN_MISMATCH=error run never.yml")).contains("`never`"));
+    assert!(!stdout(&quorate.ending(0, "ANSIBLE_HOST_PATTERN_MISMATCH=ignore run never.yml")).contains("neither"));
+}
+
+#[test]
+fn a_limit_that_tasks_have_emptied_allows_no_host() {
+    let quorate = Quorate::new();
+    let groups = "- {hosts: all, connection: local, gather_facts: false, tasks: [group_by: {key: done}]}\n";
+    quorate.file("hosts", "h1\n[done]\nh2\n").file("site.yml", &format!("{groups}{ALL}"));
+    assert!(!stdout(&quorate.ending(0, "run site.yml -i hosts -l !done")).contains("worked"));
+}

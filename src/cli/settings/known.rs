@@ -100,7 +100,6 @@ pub(super) const BOOLEANS: &[&str] = &[
     "force_handlers",
     "host_key_checking",
     "inject_facts_as_vars",
-    "inject_invocation",
     "invalid_task_attribute_failed",
     "inventory_any_unparsed_is_failed",
     "inventory_export",
@@ -158,6 +157,7 @@ pub(super) const BY_ANSIBLE: &[&str] = &[
     "cache_prefix",
     "cache_timeout",
     "filter_plugins",
+    "inject_invocation",
     "interpreter_python",
     "inventory_plugins",
     "jinja2_extensions",
@@ -174,6 +174,7 @@ pub(super) const FOR_OUTPUT: &[&str] =
 /// Other settings that Ansible has and quorate does not obey. A file may have any names; of the environment, only these and [`FOR_OUTPUT`] are
 /// meant for Ansible.
 pub(super) const NOT_OBEYED: &[&str] = &[
+    "async_dir",
     "become_pass",
     "become_plugins",
     "cache_plugins",

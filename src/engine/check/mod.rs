@@ -1,6 +1,7 @@
 //! Static checks: everything that is found before the first connection.
 
 pub(crate) mod before_play;
+mod beside;
 pub(crate) mod defaults;
 pub(crate) mod doubts;
 pub(crate) mod exempt;

@@ -48,8 +48,12 @@ pub(super) fn plan(run: &Run) -> Result<(Vec<Planned>, Vec<String>), Vec<Problem
 /// Finds the hosts of a play again when it starts, with all that tasks have added and set.
 pub(crate) fn hosts_again(run: &Run, play: &Play, store: &Store) -> Result<Planned, Problem> {
     let mut found = Vec::new();
-    let limit = run.options.limit.as_deref().and_then(|text| Limit::from_text(text, run.inventory(), &mut found).ok());
-    plan_play(run, play, limit.flatten().as_ref(), store, &mut found)
+    let limit = match Limit::from_text(run.options.limit.as_deref().unwrap_or_default(), run.inventory(), &mut found) {
+        Ok(limit) => limit,
+        Err(PatternError::NothingLeft { .. }) => Some(Limit::default()),
+        Err(error) => return Err(Problem::new(&play.hosts.place, format!("--limit: {error}"))),
+    };
+    plan_play(run, play, limit.as_ref(), store, &mut found)
 }
 
 pub(crate) fn is_first(run: &Run, play: &Play) -> bool {
@@ -96,6 +100,7 @@ fn plan_play(
     let mut unmatched = Vec::new();
     let selected = run.inventory().select(&pattern, limit, UnknownNames::Warn, &mut unmatched);
     let selected = selected.map_err(|error| wrong_pattern(&play.hosts.place, &error))?;
+    let mismatch = unmatched.first().map(|warning| Problem::new(&play.hosts.place, &warning.message));
     let unknown = if unmatched.is_empty() { None } else { unknown_name(run, &pattern, &play.hosts.place) };
     found.extend(match (&unknown, unmatched.as_slice()) {
         (Some(problem), [_]) => vec![Warning { message: with_help(problem), place: None }],
@@ -113,7 +118,7 @@ fn plan_play(
     });
     let without_hosts = skipped.as_ref().map(|why| unknown.unwrap_or_else(|| Problem::new(&play.hosts.place, why)));
     let folder = early.folder.clone();
-    Ok(Planned { name: name.unwrap_or(pattern), hosts, skipped, without_hosts, folder, ..Planned::default() })
+    Ok(Planned { name: name.unwrap_or(pattern), hosts, skipped, without_hosts, mismatch, folder, ..Planned::default() })
 }
 
 fn order_of(play: &Play, scope: &HostScope<'_>) -> Result<HostOrder, Problem> {

@@ -11,7 +11,7 @@ use super::problems::{Findings, with_help};
 use super::rule::Rule;
 use super::sites::Sites;
 use super::variable_files::{locked_files, read_vars_files};
-use super::{exempt, gathering, local_files, names, plays, routes, tasks, unreachable};
+use super::{beside, exempt, gathering, local_files, names, plays, routes, tasks, unreachable};
 
 /// Checks everything, whatever else is wrong, so that all problems are reported at once.
 pub(crate) fn checked(playbook: Playbook, inventory: Inventory, options: Options) -> Result<Run, Vec<Problem>> {
@@ -32,7 +32,8 @@ pub(crate) fn checked(playbook: Playbook, inventory: Inventory, options: Options
     findings.problems.extend(gathering::plan(&mut run));
     findings.problems.extend(locked);
     findings.append(of_files);
-    let warnings = check_tasks(&run, lacks_files, &mut findings);
+    findings.append(beside::problems(&run));
+    let warnings = check_tasks(&run, lacks_files || beside::has_more_variables(&run), &mut findings);
     run.warnings.extend(warnings);
     findings.remove_repeated();
     if !findings.problems.is_empty() {
@@ -47,7 +48,7 @@ pub(crate) fn checked(playbook: Playbook, inventory: Inventory, options: Options
     Ok(run)
 }
 
-/// Finds the faults that show when tasks run, and returns other warnings. With `lacks_files`, a file of variables could not be read.
+/// Finds the faults that show when tasks run, and returns other warnings. With `lacks_files`, there are variables that the checks do not know.
 fn check_tasks(run: &Run, lacks_files: bool, findings: &mut Findings) -> Vec<String> {
     let plays: Vec<BeforePlay<'_>> =
         run.each_play().map(|(play, planned)| BeforePlay::of(run, play, planned)).collect();

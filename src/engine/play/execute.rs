@@ -83,7 +83,7 @@ async fn all_plays(engine: &Engine<'_>) -> Result<(), Halt> {
     hosts_have_python(engine).await?;
     guards_fit(engine).await?;
     for (number, (play, planned)) in engine.run.each_play().enumerate() {
-        let planned = worlds::planned(engine, play, planned)?;
+        let planned = worlds::start(engine, number, play, planned)?;
         let goes_on = watch_play(engine, play, planned).await?;
         if !goes_on && number + 1 < engine.run.plays.len() {
             return Err(engine.all_failed(&planned.hosts));

@@ -1,5 +1,6 @@
 //! What a run is, and what its tasks see: options, variables, and reasons to halt.
 
+pub(crate) mod beside;
 pub(crate) mod extra_vars;
 mod fact_cache;
 pub(crate) mod halt;

@@ -202,16 +202,14 @@ pub enum Gathering {
     Smart,
 }
 
-/// Whose `group_vars` and `host_vars` the play of an imported playbook sees.
+/// Whose `group_vars` and `host_vars` a task sees, besides those of the inventory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum VarsRoot {
     /// Those beside the playbook that contains the play.
     #[default]
     Top,
-    /// Those in the folder of the task's role or file.
-    Bottom,
-    /// Those in all folders in which the task looks for files.
-    All,
+    /// Those in the folder of the task's role, if it has one. Ansible calls this `bottom`; its `all` also has those of the roles around it.
+    Role,
 }
 
 /// A folder with one JSON file of facts for each host.

@@ -2,14 +2,17 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use elsa::sync::FrozenVec;
+use parking_lot::Mutex;
 
-use crate::inventory::{Inventory, Problem, Vars};
+use crate::inventory::{Growth, Inventory, Problem, Vars};
 use crate::modules::AllGuards;
 use crate::playbook::{Play, Playbook, Templates};
 
+use super::beside::{AtTop, Beside, Read};
 use super::options::Options;
 use super::vars_files::VarsFiles;
 
@@ -22,6 +25,10 @@ pub struct Run {
     pub(crate) templates: Templates,
     /// The merged inventory variables of every host.
     pub(crate) vars: HashMap<String, Vars>,
+    /// These variables as they are in other folders than the playbook's.
+    beside: Beside,
+    /// The number of plays that have started.
+    started: AtomicUsize,
     /// For each play, its hosts and the variables from `vars_files`.
     pub(crate) plays: Vec<Planned>,
     /// Warnings: what is not wrong, but the operator should know.
@@ -47,6 +54,8 @@ pub struct Planned {
     pub skipped: Option<String>,
     /// Why the play has no hosts, with the place of its pattern.
     pub(crate) without_hosts: Option<Problem>,
+    /// The part of its pattern that matches nothing, if there is one.
+    pub(crate) mismatch: Option<Problem>,
     /// The variables from `vars_files`.
     pub(crate) files: VarsFiles,
     /// The folder of the playbook that contains it, if it was imported; otherwise that of the run's playbook.
@@ -61,6 +70,8 @@ impl Run {
             templates: templates.with_ansible(options.search.ansible.clone()),
             vars: inventory.host_names().map(|host| (host.to_owned(), inventory.host_vars(host))).collect(),
             warnings: playbook.warnings.iter().map(ToString::to_string).collect(),
+            beside: Beside::default(),
+            started: AtomicUsize::new(0),
             plays: Vec::new(),
             doubts: Vec::new(),
             cautions: Vec::new(),
@@ -77,9 +88,29 @@ impl Run {
         self.worlds.last().map_or(&self.inventory, |world| &world.inventory)
     }
 
-    /// Returns the inventory variables of the host, if it is in the inventory or stands for this machine.
-    pub(super) fn vars_of(&self, host: &str) -> Option<&Vars> {
-        self.worlds.last().map_or(&self.vars, |world| &world.vars).get(host)
+    /// Returns the merged variables of all hosts, with those beside the run's playbook.
+    pub(crate) fn vars(&self) -> &HashMap<String, Vars> {
+        self.worlds.last().map_or(&self.vars, |world| &world.vars)
+    }
+
+    /// Returns the inventory variables of the host, if it is in the inventory or stands for this machine. They include those in a folder; without
+    /// one, in that of the running play.
+    pub(super) fn vars_of(&self, host: &str, folder: Option<&Path>) -> Option<&Vars> {
+        let running = || self.plays.get(self.started.load(Ordering::Relaxed).checked_sub(1)?);
+        let folder = folder.or_else(|| running().map(|planned| planned.folder.as_path()));
+        let in_folder = folder.and_then(|folder| self.in_folder(folder).as_ref()?.as_ref().ok());
+        in_folder.map_or_else(|| self.vars(), |found| &found.vars).get(host)
+    }
+
+    /// Reads the variables of all hosts with the `group_vars` and `host_vars` in a folder.
+    pub(crate) fn in_folder(&self, folder: &Path) -> &Read {
+        let beside = self.worlds.last().map_or(&self.beside, |world| &world.beside);
+        beside.of(AtTop { inventory: self.inventory(), vars: self.vars() }, folder)
+    }
+
+    /// Notes that the play with this number, from 0, starts.
+    pub(crate) fn start_play(&self, number: usize) {
+        self.started.store(number + 1, Ordering::Relaxed);
     }
 
     pub(crate) fn known(&self, host: &str) -> bool {
@@ -137,6 +168,7 @@ pub(crate) struct World {
     pub(crate) inventory: Inventory,
     pub(crate) vars: HashMap<String, Vars>,
     pub(crate) guards: AllGuards,
+    pub(crate) beside: Beside,
 }
 
 /// Each stays until the run ends, since running tasks may use it.
@@ -144,6 +176,8 @@ pub(crate) struct World {
 pub(crate) struct Worlds {
     pub(crate) all: FrozenVec<Box<World>>,
     pub(crate) plays: FrozenVec<Box<Planned>>,
+    /// All that tasks have added, in order.
+    pub(crate) growths: Mutex<Vec<Growth>>,
 }
 
 impl fmt::Debug for Worlds {

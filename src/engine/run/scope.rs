@@ -15,6 +15,7 @@ use crate::modules::Failure;
 use crate::playbook::{Directives, EngineValue, Play, Role, Scope, Task, Variable, unrendered};
 
 use super::nodes::{Pick, data};
+use super::options::VarsRoot;
 use super::prepared::{Planned, Run};
 use super::round::Turn;
 use super::store::{FACTS, Store};
@@ -326,7 +327,9 @@ impl<'a> HostScope<'a> {
         let inventory = self.run.inventory();
         let of_this_machine =
             || (!self.with_hostvars && inventory.is_implicit(self.host)).then(|| inventory.host_vars(self.host));
-        self.run.vars_of(self.host).map(Cow::Borrowed).or_else(|| of_this_machine().map(Cow::Owned))
+        let role = if self.run.options.vars_root == VarsRoot::Role { self.role() } else { None };
+        let folder = role.map(|role| role.path.as_path()).or(self.play.map(|play| play.folder));
+        self.run.vars_of(self.host, folder).map(Cow::Borrowed).or_else(|| of_this_machine().map(Cow::Owned))
     }
 
     /// Returns the variables of a host outside plays: those of the inventory, those learned during the run, and `-e`.

@@ -153,6 +153,12 @@ impl Inventory {
         &self.surroundings.rules
     }
 
+    /// Returns the folder of the playbook whose `group_vars` and `host_vars` were read.
+    #[must_use]
+    pub fn playbook_dir(&self) -> Option<&Path> {
+        self.surroundings.playbook.last().map(PathBuf::as_path)
+    }
+
     /// Returns the name that a group gets in this inventory, by `force_valid_group_names`.
     #[must_use]
     pub fn group_name<'n>(&self, written: &'n str) -> Cow<'n, str> {
@@ -439,7 +445,7 @@ pub(super) fn check_variable(
     rules: &Rules,
     warnings: &mut Vec<Warning>,
 ) -> Result<(), Problem> {
-    match names::check_key(key, key_place, value) {
+    match names::check_key(key, key_place, value).and_then(|()| names::check_port(key, value)) {
         Ok(()) => {}
         Err(problem) if !rules.is_lenient => return Err(problem),
         Err(problem) => {
@@ -450,7 +456,7 @@ pub(super) fn check_variable(
             }
         }
     }
-    names::check_port(key, value)
+    Ok(())
 }
 
 fn whole_number(value: &Node) -> Option<i64> {

@@ -595,7 +595,8 @@ impl Task {
             && (!self.computed.arguments.is_empty() || keys.any(|key| key.contains("{{")));
         let is_computed = self.computed.module.is_some() || !self.loop_control.templates.is_empty();
         // New hosts and groups have variables of their own.
-        let grows = matches!(self.module.as_str(), "add_host" | "group_by");
+        let refreshes = self.module == "meta" && self.args.to_json().to_string().contains("refresh_inventory");
+        let grows = refreshes || matches!(self.module.as_str(), "add_host" | "group_by");
         let includes = self.include.as_ref().is_some_and(|include| include.open);
         sets || is_computed || grows || includes || self.may_set_facts()
     }

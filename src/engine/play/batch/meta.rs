@@ -4,6 +4,7 @@ use crate::engine::check::walk::action;
 use crate::engine::live::hosts::HostState;
 use crate::engine::play::at_work::Started;
 use crate::engine::play::course::Group;
+use crate::engine::play::worlds;
 use crate::engine::run::halt::{Break, input};
 use crate::engine::run::scope::HostScope;
 use crate::modules::meta::ACTIONS;
@@ -28,8 +29,9 @@ impl<'b> Batch<'b> {
             "flush_handlers" => return Ok(Started::Flush(group, wanted)),
             "end_role" => return Ok(Started::EndRole(group, wanted)),
             "end_host" => self.end_hosts(&wanted),
-            // The files of the inventory are read once for each run, and hosts of `add_host` stay.
-            "refresh_inventory" => {}
+            "refresh_inventory" => {
+                self.end_hosts(&worlds::refresh(self.engine, self.planned, &self.slots, &task.place)?)
+            }
             "reset_connection" => {
                 for host in &wanted {
                     self.engine.connections.forget(host).await;

@@ -137,6 +137,7 @@ impl Inventory {
         inventory.surroundings.playbook = folders.to_vec();
         inventory.groups.values_mut().for_each(|group| group.files = super::VarsFiles::default());
         inventory.hosts.values_mut().for_each(|host| host.files = None);
+        inventory.of_implicit.clear();
         vars_files::read_into(&mut inventory, None, &mut Vec::new())?;
         Ok(inventory)
     }

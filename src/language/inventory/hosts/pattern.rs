@@ -65,8 +65,8 @@ pub enum UnknownNames {
     Refuse,
 }
 
-/// The hosts that `--limit` allows.
-#[derive(Debug)]
+/// The hosts that `--limit` allows; by default, none.
+#[derive(Debug, Default)]
 pub struct Limit {
     hosts: HashSet<String>,
 }
