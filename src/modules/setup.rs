@@ -71,7 +71,7 @@ pub const ROW: Row = row("setup", "gathers facts about a host, such as ansible_o
 pub const GATHER: Row = Row {
     arguments: &joined::<5>(
         &ARGUMENTS,
-        &[Argument::new("parallel", Shape::Bool, "has no effect: modules run one after the other")],
+        &[Argument::new("parallel", Shape::Bool, "run the modules in `ansible_facts_modules` at once")],
     ),
     module: Some(&Gather),
     ..row("gather_facts", "gathers facts when a play begins, with setup or the modules in `ansible_facts_modules`")

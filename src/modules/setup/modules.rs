@@ -1,5 +1,6 @@
 //! The modules that gather a host's facts: `setup`, unless `ansible_facts_modules` names others.
 
+use futures_util::future::join_all;
 use serde_json::{Map, Value, json};
 
 use crate::commands::by_name;
@@ -10,7 +11,7 @@ use crate::{Call, Failure, Module, Outcome};
 /// The name that stands for the module that suits the host.
 const SMART: &str = "smart";
 
-/// Runs the modules one after the other, and merges their facts.
+/// Runs the modules, and merges their facts in the order of their names.
 pub(super) async fn gather(call: Call<'_>, setup: &dyn Module) -> Result<Outcome, Failure> {
     let mut warnings = Warnings::default();
     let names = chosen(&call, &mut warnings)?;
@@ -20,8 +21,9 @@ pub(super) async fn gather(call: Call<'_>, setup: &dyn Module) -> Result<Outcome
     let mut facts = Map::new();
     let mut failed = Map::new();
     let mut reasons = Vec::new();
-    for name in names {
-        match run(&call, &name, setup).await {
+    let answers = run_all(&call, &names, setup).await;
+    for (name, answer) in names.into_iter().zip(answers) {
+        match answer {
             Ok(mut outcome) => {
                 if let Some(Value::Object(more)) = outcome.result.shift_remove("ansible_facts") {
                     merge(&mut facts, more);
@@ -77,6 +79,24 @@ fn chosen(call: &Call<'_>, warnings: &mut Warnings) -> Result<Vec<String>, Failu
 
 fn is_setup(name: &str) -> bool {
     matches!(name, "setup" | "ansible.builtin.setup" | "ansible.legacy.setup")
+}
+
+/// Runs the modules at once with `parallel`, and otherwise one after the other.
+async fn run_all(call: &Call<'_>, names: &[String], setup: &dyn Module) -> Vec<Result<Outcome, Failure>> {
+    let runs: Vec<_> = names.iter().map(|name| run(call, name, setup)).collect();
+    if call.flag("parallel") {
+        return join_all(runs).await;
+    }
+    let mut answers = Vec::new();
+    for run in runs {
+        let answer = run.await;
+        let is_last = answer.as_ref().is_err_and(|failure| failure.fault != Fault::Failed);
+        answers.push(answer);
+        if is_last {
+            break;
+        }
+    }
+    answers
 }
 
 async fn run(call: &Call<'_>, name: &str, setup: &dyn Module) -> Result<Outcome, Failure> {
