@@ -48,6 +48,7 @@ pub(super) fn playbook(text: &Arc<Source>, connection: &Connection, search: &Sea
     let mut playbook = Parser { vocabulary: &crate::modules::vocabulary(), search }.playbook(text);
     let defaults = &connection.defaults;
     let user = connection.become_user.as_deref().map(text_setting);
+    let method = defaults.r#become.method.as_deref().map(text_setting);
     let port = defaults.remote_port.map(|port| number_setting(port.into()));
     let fatal = defaults.any_errors_fatal.then(|| setting("any_errors_fatal", NodeValue::Bool(true)));
     let no_log = defaults.no_log.then(|| setting("no_log", NodeValue::Bool(true)));
@@ -57,6 +58,7 @@ pub(super) fn playbook(text: &Arc<Source>, connection: &Connection, search: &Sea
     for play in &mut playbook.plays {
         let of_play = &mut play.directives;
         of_play.become_user = of_play.become_user.take().or_else(|| user.clone());
+        of_play.become_method = of_play.become_method.take().or_else(|| method.clone());
         of_play.port = of_play.port.take().or_else(|| port.clone());
         of_play.no_log = of_play.no_log.take().or_else(|| no_log.clone());
         play.any_errors_fatal = play.any_errors_fatal.take().or_else(|| fatal.clone());

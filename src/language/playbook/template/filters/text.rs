@@ -14,8 +14,9 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("comment", comment);
     env.add_filter("wordcount", |value: &Value| Ok::<_, Error>(text(value)?.split_whitespace().count()));
     env.add_filter("_percent", percent);
-    env.add_filter("center", |value: &Value, width: Option<usize>| {
-        let width = width.unwrap_or(80);
+    env.add_filter("center", |value: &Value, width: Option<usize>, options: Kwargs| {
+        let width = width.or(options.get::<Option<usize>>("width")?).unwrap_or(80);
+        options.assert_all_used()?;
         if width > 10_000 {
             return Err(wrong("center: the width is above 10,000"));
         }
