@@ -367,7 +367,8 @@ impl<'w> Walk<'w> {
             // One part of a list or a mapping may use another.
             let has_parts =
                 |name: &&str| matches!(scope.get(name), Some(Variable::Source(node)) if node.as_str().is_none());
-            if circle.iter().any(has_parts) {
+            let kind = if one.bare { TextKind::Expression } else { TextKind::Value };
+            if circle.iter().any(has_parts) && !Trial::plain(scope).fails(&one.text, &one.place, kind) {
                 return;
             }
             circle.push(name);

@@ -167,6 +167,10 @@ pub(super) fn is_magic(name: &str) -> bool {
     MAGIC.contains(&name)
 }
 
+/// The names that every task has because of its keywords and its connection.
+const OF_KEYWORDS: [&str; 6] =
+    ["ansible_host", "ansible_ssh_host", "ansible_connection", "ansible_timeout", "ansible_ssh_timeout", "environment"];
+
 /// The names of the variables that every host has without a definition.
 pub(crate) static BUILT_IN: LazyLock<HashSet<&str>> = LazyLock::new(|| {
     // A rescue sees what failed; `ansible_facts` always exists, even if it is empty.
@@ -189,7 +193,7 @@ pub(crate) static BUILT_IN: LazyLock<HashSet<&str>> = LazyLock::new(|| {
         "ansible_parent_role_names",
         "ansible_parent_role_paths",
     ];
-    MAGIC.iter().copied().chain(more).chain(keywords::ALWAYS).collect()
+    MAGIC.iter().copied().chain(more).chain(OF_KEYWORDS).collect()
 });
 
 impl<'a> HostScope<'a> {

@@ -19,10 +19,6 @@ const SYNONYMS: [[&str; 2]; 7] = [
     ["ansible_pipelining", "ansible_ssh_pipelining"],
 ];
 
-/// The names that every task has.
-pub(super) const ALWAYS: [&str; 6] =
-    ["ansible_host", "ansible_ssh_host", "ansible_connection", "ansible_timeout", "ansible_ssh_timeout", "environment"];
-
 /// Ansible's limit for a connection, in seconds, if nothing sets one.
 const TIMEOUT: u64 = 10;
 

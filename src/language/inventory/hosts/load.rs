@@ -276,14 +276,18 @@ impl<'s> Loader<'s> {
             return self.ini(&source, &file);
         }
         // A file is YAML if it reads as a mapping. Otherwise it may be INI, whatever its name.
+        let mut is_meant_as_yaml = is_yaml || source.text.starts_with("---");
         let fault = match from_yaml(&source) {
             Ok(root) if matches!(root.value, NodeValue::Null | NodeValue::Mapping(_)) => {
                 return self.groups(&root, &file, Keys::Typed);
             }
-            Ok(root) => groups::not_groups(&root),
+            Ok(root) => {
+                // YAML takes a list of hosts for one text.
+                is_meant_as_yaml &= is_yaml || root.as_str().is_none();
+                groups::not_groups(&root)
+            }
             Err(problem) => problem,
         };
-        let is_meant_as_yaml = is_yaml || source.text.starts_with("---");
         self.ini(&source, &file).map_err(|error| if is_meant_as_yaml { fault.into() } else { error })
     }
 

@@ -22,6 +22,7 @@ mod methods;
 mod missing;
 mod native;
 mod needs;
+mod of_run;
 mod output;
 mod owned;
 mod paper;
@@ -34,7 +35,6 @@ mod rendering;
 mod rewriting;
 mod scope;
 mod secrets;
-mod shared;
 mod strange;
 mod tokens;
 mod unrendered;
@@ -71,12 +71,12 @@ use self::layout::Layout;
 use self::lookups::Call;
 #[doc(hidden)]
 pub use self::lookups::text_of;
+use self::of_run::Shared;
 #[doc(hidden)]
 pub use self::reading::NamesIn;
 use self::rewriting::Manner;
 use self::scope::OnPaper;
 pub use self::scope::{Scope, Variable};
-use self::shared::Shared;
 pub use self::tokens::is_template;
 #[doc(hidden)]
 pub use self::unrendered::unrendered;
