@@ -64,6 +64,9 @@ pub(super) fn all(arguments: &Arguments, first: usize, resumed: Option<&Resumed<
             let prepared = prepared(arguments, path, &row).and_then(|prepared| match arguments.job {
                 // `quorate job check` says whether the job would run.
                 Some(_) => prepare::require_hosts(&prepared.run).map(|()| prepared),
+                None if arguments.syntax_check && arguments.part.limit.is_some() => {
+                    prepare::require_hosts(&prepared.run).map(|()| prepared)
+                }
                 None => Ok(prepared),
             });
             prepared.map_or_else(|exit| exit, |prepared| console::answer(&listing::of(arguments, path, &prepared.run)))

@@ -115,6 +115,7 @@ fn options_that_leave_a_task_out_leave_its_fault_out() {
     ] {
         assert_eq!(code(&quorate.run(&[&CHECK[..], options].concat())), expected, "{options:?}");
     }
+    assert_eq!(code(&with("", "- ping:").run(&[&CHECK[..], &["--limit", "d1"]].concat())), 5, "no host is left");
     // On all hosts that are left.
     let quorate = with("", "- BROKEN, when: inventory_hostname == 'h1'}");
     assert_eq!(code(&quorate.run(&[&CHECK[..], &["--limit", "h1"]].concat())), 5);

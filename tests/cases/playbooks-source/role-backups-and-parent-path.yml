@@ -2,10 +2,11 @@ note: Backups within one second have their own names, an include finds `../` bes
 files:
   pb.yml: |
     - hosts: h1
-      gather_subset: ["!all", "!min"]
       roles: [r]
   roles/r/tasks/main.yml: |
     - debug: {msg: "{{ module_setup }}"}
+    - include_tasks: outer.yml
+  roles/r/tasks/outer.yml: |
     - include_tasks: ../edit.yml
   roles/r/tasks/edit.yml: |
     - {file: {path: "{{ playbook_dir }}/work", state: directory}, no_log: true}
