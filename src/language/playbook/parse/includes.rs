@@ -266,7 +266,7 @@ pub(super) fn missing(place: &Place, name: &str, folders: &[PathBuf]) -> Problem
 
 /// Returns the file that `include_tasks` names.
 ///
-/// Ansible also looks in `tasks/` below the nearest folder, which need not exist. So `../x.yml` may be in the nearest folder itself.
+/// From an included file, Ansible also finds `../x.yml` in the nearest folder itself, and published roles rely on that.
 pub(super) fn included_file(folders: &[PathBuf], name: &str) -> Option<PathBuf> {
     let found = folders.iter().find_map(|folder| file_in(folder, name));
     found.or_else(|| file_in(folders.first()?, name.strip_prefix("../")?))
