@@ -162,8 +162,8 @@ fn the_environment_takes_precedence_over_the_file_and_the_command_line_over_both
 
 #[test]
 fn folders_of_plugins_are_not_called_ignored() {
-    let text = "[defaults]\nlibrary = a\nfilter_plugins = b\naction_plugins = c\nlookup_plugins = d\ntest_plugins = e\nasync_dir = f\n";
-    assert_eq!(applied(text, &[]).unwrap().1, ["async_dir"]);
+    let text = "[defaults]\nlibrary = a\nfilter_plugins = b\naction_plugins = c\nlookup_plugins = d\ntest_plugins = e\nlog_path = file\n";
+    assert_eq!(applied(text, &[]).unwrap().1, ["log_path"]);
 }
 
 #[test]
