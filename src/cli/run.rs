@@ -185,7 +185,13 @@ impl<'a> Prepared<'a> {
             Some(inventories) => inventories.of(connection, &playbook, &folder)?,
             None => inventories::read(connection, &playbook, Some(&folder))?,
         };
-        let run = Run::prepare(playbook, inventory, options).map_err(|problems| diagnostic::refuse(&problems))?;
+        let run = Run::prepare(playbook, inventory, options).map_err(|problems| {
+            let exit = diagnostic::refuse(&problems);
+            if part.strict {
+                console::say("note: with `--strict` or QUORATE_STRICT, most warnings are errors");
+            }
+            exit
+        })?;
         diagnostic::warn(&run);
         Ok(Self {
             connection,

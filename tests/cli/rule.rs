@@ -122,6 +122,15 @@ fn options_that_leave_a_task_out_leave_its_fault_out() {
 }
 
 #[test]
+fn a_missing_file_of_variables_hides_no_undefined_name() {
+    let quorate = with("  vars_files: [none.yml]\n", "- BROKEN}");
+    let output = quorate.run(&CHECK);
+    assert!(code(&output) == 0 && stderr(&output).contains("warning: `nowhere`"), "{}", stderr(&output));
+    let output = quorate.run(&[&CHECK[..], &["--strict"]].concat());
+    assert!(code(&output) == 5 && stderr(&output).contains("note: with `--strict`"), "{}", stderr(&output));
+}
+
+#[test]
 fn a_tag_that_no_task_has_is_a_warning() {
     let quorate = with("", "- {debug: , tags: deploy}");
     for option in ["--tags", "--skip-tags"] {

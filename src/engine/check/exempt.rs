@@ -53,7 +53,10 @@ pub(crate) fn warning(task: &Task, row: &Row, options: &Options) -> String {
     if is_run(row, options) {
         return format!("{place}: `{name}` has `check_mode: false`, so it runs for real, although this is a check run");
     }
-    let why =
-        if row.works_on_a_quorum_system() { "a check run never changes a cluster" } else { "a plan changes nothing" };
+    let why = if row.works_on_a_quorum_system() {
+        "a check run never changes a cluster"
+    } else {
+        "a plan changes nothing, so steps that use its result may differ from a run"
+    };
     format!("{place}: `check_mode: false` has no effect on `{name}`: {why}")
 }

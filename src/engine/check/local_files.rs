@@ -31,7 +31,13 @@ pub(super) fn problems(rule: &Rule<'_>) -> Findings {
         let Some(before) = rule.plays.get(site.play) else { continue };
         if let Some(row) = site.row().filter(|row| row.preflight_local.is_some()) {
             let check = TaskFiles { run: rule.run, planned: before.planned, site, row, late: &late };
-            found.weighed(check.on_all_hosts(before), || check.weigh(rule));
+            let mut problems = check.on_all_hosts(before);
+            let is_missing = |problem: &&mut Problem| problem.place.source.name == site.task.place.source.name;
+            for problem in problems.iter_mut().filter(is_missing).filter(|problem| problem.help.is_none()) {
+                let may_be_made = !site.is_strict && rule.sites.may_have_made_files(site, rule.plays);
+                problem.help = may_be_made.then(|| "this does no harm if an earlier task makes the file".to_owned());
+            }
+            found.weighed(problems, || check.weigh(rule));
         }
     }
     found

@@ -27,8 +27,7 @@ pub(crate) fn checked(playbook: Playbook, inventory: Inventory, options: Options
     }
     let locked = locked_files(&mut run);
     let of_files = read_vars_files(&mut run);
-    let lacks_files =
-        !locked.is_empty() || !of_files.problems.is_empty() || run.plays.iter().any(|play| play.files.is_open);
+    let lacks_files = !locked.is_empty() || !of_files.problems.is_empty();
     findings.problems.extend(gathering::plan(&mut run));
     findings.problems.extend(locked);
     findings.append(of_files);

@@ -161,7 +161,7 @@ fn find(
 fn no_file(item: &Node, absent: &[Awaited]) -> Problem {
     let paths: Vec<String> = absent.iter().filter_map(|file| Some(file.paths.last()?.display().to_string())).collect();
     Problem::new(&item.place, format!("no such file: {}", paths.join(", ")))
-        .help("it is skipped, unless a task makes it")
+        .help("Ansible skips it, unless a task makes it")
 }
 
 /// Adds the variables of a later file. With `merges`, mappings of the same name are merged.
