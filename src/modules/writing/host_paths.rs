@@ -168,7 +168,8 @@ fn odd_paths(row: &Row, args: &Map<String, Value>) -> Vec<OddPath> {
         let starts_in_working_folder = match (row.name, argument.name) {
             ("file", "src") => args.get("state").is_some_and(|state| state == "hard"),
             // `fetch` names its local file after the path as it was given.
-            ("fetch" | "mount", "src") | ("alternatives", _) => false,
+            // The others are written into a file or a link, and need not be paths: swap is mounted on `none`.
+            ("fetch" | "mount", "src") | ("mount", "path") | ("alternatives", _) => false,
             (_, name) => FROM_WORKING_FOLDER.contains(&name),
         };
         let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
