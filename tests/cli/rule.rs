@@ -131,6 +131,15 @@ fn a_missing_file_of_variables_hides_no_undefined_name() {
 }
 
 #[test]
+fn other_modules_for_facts_may_return_any() {
+    let quorate = with("", "- ping:");
+    quorate.file("p.yml", "- hosts: web\n  tasks:\n  - debug: {msg: '{{ ansible_facts.own }}'}\n");
+    assert_eq!(code(&quorate.run(&CHECK)), 5);
+    let output = quorate.command(&CHECK).env("ANSIBLE_FACTS_MODULES", "setup,own_facts").output().unwrap();
+    assert_eq!((code(&output), stderr(&output)), (0, String::new()));
+}
+
+#[test]
 fn a_tag_that_no_task_has_is_a_warning() {
     let quorate = with("", "- {debug: , tags: deploy}");
     for option in ["--tags", "--skip-tags"] {

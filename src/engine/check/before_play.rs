@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::engine::run::prepared::{Planned, Run};
 use crate::engine::run::scope::{HostScope, Lists, PlayScope};
 use crate::engine::run::store::Store;
-use crate::playbook::Play;
+use crate::playbook::{Play, Scope as _};
 
 /// A play that has not started.
 pub(crate) struct BeforePlay<'r> {
@@ -28,6 +28,11 @@ impl<'r> BeforePlay<'r> {
     pub(crate) fn scope<'s>(&'s self, host: &'s str) -> HostScope<'s> {
         let play = PlayScope::of(self.play, self.planned, &self.lists);
         HostScope { play: Some(play), ..HostScope::new(self.run, &self.store, host) }
+    }
+
+    /// Whether the play gathers facts with other modules than `setup`, which may return any.
+    pub(super) fn has_own_fact_modules(&self) -> bool {
+        self.play.gathering.task.is_some() && self.scopes().any(|scope| scope.get("ansible_facts_modules").is_some())
     }
 
     /// Returns the variables of each host of the play.

@@ -15,6 +15,7 @@ use crate::playbook::names::{Stage, Use, defines, gathered_in, gathers, undefine
 use crate::playbook::template::NamesIn;
 use crate::playbook::{Play, Scope as _, Task, Templates, TextKind, Variable};
 
+use super::before_play::BeforePlay;
 use super::problems::{Findings, Weight};
 use super::rule::{Fault, Moment, Rule};
 use super::set_by_tasks::facts;
@@ -46,7 +47,8 @@ pub(super) fn problems(rule: &Rule<'_>, defined: &Defined) -> Findings {
         let is_certain = || !Templates::may_pass_by(&one.text, one.bare);
         found.weighed(run.templates.faults_in(&one.text, &one.place, *kind), || check.weigh(named, is_certain()));
     }
-    let sets_facts = check.tasks.iter().any(|task| task.may_set_facts());
+    let sets_facts =
+        check.tasks.iter().any(|task| task.may_set_facts()) || rule.plays.iter().any(BeforePlay::has_own_fact_modules);
     for named in &all {
         let Named { names, one, .. } = named;
         let mut undefined = Vec::new();

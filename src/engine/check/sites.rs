@@ -168,8 +168,8 @@ impl<'r> Walk<'r> {
     fn play(&mut self, index: usize, before: &'r BeforePlay<'r>) {
         let play = before.play;
         self.has_ended = false;
-        // A file of `vars_files` that is missing now may define anything later.
-        if before.planned.files.is_open {
+        // A file of `vars_files` that is missing now may define anything later, and so may a module for facts.
+        if before.planned.files.is_open || before.has_own_fact_modules() {
             self.sites.open_from.get_or_insert(self.sites.all.len());
         }
         if play.gathering.task.is_some() {

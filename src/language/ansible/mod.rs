@@ -336,6 +336,9 @@ impl Ansible {
         let sources = sources.iter().map(|source| format!("--inventory={}", source.display()));
         let ran = std::process::Command::new(&python)
             .args(["-W", "ignore", "-m", "ansible", "inventory", "--list", "--export"])
+            // The plugin may be beside the playbook.
+            .arg("--playbook-dir")
+            .arg(std::path::absolute(Path::new(".").join(&installed.playbook)).unwrap_or_default())
             .args(sources)
             .args(options)
             .env("ANSIBLE_NOCOLOR", "1")
