@@ -205,7 +205,7 @@ fn a_check_run_runs_tasks_with_check_mode_false_and_stops_no_member() {
     own(lab, &book("  - etcd_health:\n"), &["--check"]).ended(0);
     assert_eq!(starts(lab), before, "{ran}");
     // The stop on hold gets its turn.
-    run(lab, "restart", &["--limit", "etcd1"]).ended(0);
+    run(lab, "restart.yml", &["--limit", "etcd1"]).ended(0);
 }
 
 #[test]
