@@ -46,6 +46,8 @@ pub(super) struct Member {
     left: Option<String>,
     /// For how many seconds the gate outlives the run.
     pub(super) stays: u32,
+    /// How often its host was asked what is still to come.
+    pub(super) looks: usize,
 }
 
 #[derive(Debug, Default)]
@@ -227,6 +229,7 @@ impl Cluster {
             }
             "look for members of a cluster" => "user 0\nup etcd.service\n".to_owned(),
             "ask what is still to come" => self.of(host, |member| {
+                member.looks += 1;
                 let system = if member.goes_down { "stopping" } else { "running" };
                 let shutdown = member.scheduled.map(|due| format!("shutdown:reboot:{} {due} 0", member.boots));
                 let left = member.left.as_ref().map(|command| format!("process:9:sh - sh\nsh -c {command}"));

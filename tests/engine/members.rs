@@ -149,7 +149,7 @@ async fn healthy_members_wait_for_a_slow_task_that_mends_a_broken_one() {
 }
 
 #[tokio::test]
-async fn a_program_that_only_reads_needs_no_gate() {
+async fn a_program_that_only_reads_needs_no_gate_and_no_look_for_later_stops() {
     for (task, gates) in [
         ("{command: cat /proc/loadavg}", 0),
         ("{shell: ls /srv | wc -l}", 0),
@@ -161,6 +161,8 @@ async fn a_program_that_only_reads_needs_no_gate() {
         let cluster = Cluster::new();
         assert_eq!(cluster.play(&format!("- hosts: g\n  tasks:\n  - {task}\n"), |_| {}).await, 0, "{task}");
         assert_eq!(cluster.world().gates, gates, "{task}");
+        let asked = cluster.world().members.values().filter(|member| member.looks > 0).count();
+        assert_eq!(asked, gates, "{task}");
     }
 }
 

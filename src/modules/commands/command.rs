@@ -137,6 +137,9 @@ pub(crate) async fn perform(call: Call<'_>, shown: Value, what: What) -> Result<
     };
     let own_shell = matches!(&what, What::Shell(_, Some(shell)) if !stops::is_of_system(shell));
     let plainly = plainly.with_variables(own_shell || call.probe.host().has_variables());
+    if plainly == stops::Plainly::Nothing {
+        call.fleet.only_reads();
+    }
     for stops in plainly.stops() {
         let line = match &what {
             What::Program(argv) => shlex::try_join(argv.iter().map(String::as_str)).unwrap_or_default(),

@@ -163,6 +163,9 @@ pub trait Fleet: Send + Sync {
         self.may_stop(what)
     }
 
+    /// Says that this call only reads, even if it reports a change, as every command does. The host is then not asked what the call has left.
+    fn only_reads(&self) {}
+
     /// Whether a shutdown of the host waits for its turn, so that it is not in the way of other members' stops. `scheduled` asks about a shutdown that
     /// has not started.
     fn holds_shutdown(&self, host: &str, scheduled: bool) -> bool {

@@ -47,6 +47,8 @@ pub(crate) struct CallFleet<'c> {
     over: AtomicBool,
     /// Whether the module runs something that may install or start a member.
     may_start: AtomicBool,
+    /// Whether the module has said that it changes nothing, whatever it reports.
+    only_reads: AtomicBool,
     clock: Clock,
     /// How many stops without permission the run had seen before the call.
     unasked: usize,
@@ -103,6 +105,7 @@ impl<'c> CallFleet<'c> {
             changed,
             over,
             may_start: AtomicBool::new(false),
+            only_reads: AtomicBool::new(false),
             clock: Clock::default(),
             unasked,
         }
@@ -190,7 +193,7 @@ impl<'c> CallFleet<'c> {
         let answer = answer.unwrap_or_else(|| Err(late(limit.time.unwrap_or_default())));
         let may_change = self.prepared.engine.permit.is_some() || self.exempt.is_some();
         let Some(asker) = self.asker().filter(|_| may_change) else { return answer };
-        if answer.as_ref().is_ok_and(|outcome| outcome.changed) {
+        if answer.as_ref().is_ok_and(|outcome| outcome.changed) && !self.only_reads.load(Ordering::Relaxed) {
             // The task has succeeded, and has not asked to stop anything.
             let _ = Box::pin(self.watch_change(&asker, started.elapsed())).await;
         }
@@ -334,5 +337,9 @@ impl Fleet for CallFleet<'_> {
     fn may_run<'a>(&'a self, what: &'a Stops<'a>, script: Script<'a>) -> BoxFuture<'a, Result<(), Failure>> {
         self.may_start.store(true, Ordering::Relaxed);
         Box::pin(self.ask(what, Effects::default(), script))
+    }
+
+    fn only_reads(&self) {
+        self.only_reads.store(true, Ordering::Relaxed);
     }
 }
