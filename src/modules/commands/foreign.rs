@@ -54,6 +54,10 @@ const ALWAYS_HIDDEN: usize = 7;
 /// The key with which an action plugin says that its result is secret. The engine hides such a result.
 const NO_LOG: &str = "_ansible_no_log";
 
+/// The key of a result that says that an action plugin has run nothing on the host, so that `async` has no job to wait for.
+#[doc(hidden)]
+pub const NO_JOB: &str = "_quorate_no_job";
+
 impl Module for Foreign {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
@@ -103,6 +107,8 @@ impl Module for Foreign {
             let mut outcome = outcome(&call, result)?;
             if !action {
                 wanted.report(&call, &python, &mut outcome.result);
+            } else if !host.has_run() {
+                outcome.result.insert(NO_JOB.to_owned(), true.into());
             }
             Ok(outcome)
         })
@@ -149,7 +155,9 @@ fn result(call: &Call<'_>, answer: Result<Answer, Trouble>) -> Result<(Map<Strin
         }
     };
     secrets.iter().for_each(|secret| call.templates.vault().hide_text(secret));
-    secrets.retain(|secret| is_short(secret));
+    // Output would not recognize a long secret from which a short one has been removed.
+    let short: Vec<String> = secrets.iter().filter(|secret| is_short(secret)).cloned().collect();
+    secrets.retain(|secret| short.iter().any(|short| !short.is_empty() && secret.contains(short)));
     let Value::Object(mut result) = without(value, &secrets) else { return Err(failed("no result".to_owned())) };
     result.retain(|key, value| match key.as_str() {
         NO_LOG => !value.is_null() && *value != false,

@@ -178,9 +178,10 @@ fn read(path: &Path) -> Result<String, String> {
     String::from_utf8(bytes).map_err(|_| format!("{} is not UTF-8 text", path.display()))
 }
 
+/// Returns the failure for a template that cannot be rendered. As in Ansible, `failed_when` does not catch it.
 fn failure(problem: &Problem) -> Failure {
     let help = problem.help.as_ref().map(|help| format!("\n{help}")).unwrap_or_default();
-    Failure::new(Fault::Failed, format!("{problem}{help}"))
+    Failure::new(Fault::Failed, format!("{problem}{help}")).unjudged()
 }
 
 fn fill(call: &Call<'_>, source: &Arc<Source>, dest: &str) -> Result<String, Failure> {

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
@@ -35,6 +36,7 @@ pub(super) struct OnHost<'c> {
     interpreter: String,
     /// Why the host was lost or refused something, if it was.
     lost: Mutex<Option<Failure>>,
+    has_run: AtomicBool,
 }
 
 impl<'c> OnHost<'c> {
@@ -42,7 +44,13 @@ impl<'c> OnHost<'c> {
     pub(super) fn of(call: &'c Call<'_>, ansible: &'c Ansible, interpreter: String) -> Self {
         let pythons = call.fleet.kept().of::<Pythons>();
         let (name, change, lost) = (call.host, call.change.as_ref(), Mutex::default());
-        Self { name, scope: call.scope, probe: &call.probe, change, ansible, pythons, interpreter, lost }
+        let has_run = AtomicBool::default();
+        Self { name, scope: call.scope, probe: &call.probe, change, ansible, pythons, interpreter, lost, has_run }
+    }
+
+    /// Whether Ansible's code has run a module or a command on the host.
+    pub(super) fn has_run(&self) -> bool {
+        self.has_run.load(Ordering::Relaxed)
     }
 
     /// Whether the host is this machine.
@@ -137,6 +145,7 @@ impl<'c> OnHost<'c> {
 
 impl Host for OnHost<'_> {
     fn run(&self, command: String, input: Input) -> BoxFuture<'_, Result<Ended, NotDone>> {
+        self.has_run.store(true, Ordering::Relaxed);
         Box::pin(async move {
             let ran = match input {
                 Input::Module { archive, script } => self.module(PythonModule { archive, script }).await,
