@@ -2,6 +2,7 @@
 
 use crate::inventory::{Entry, Node, NodeValue};
 
+use super::imports::of_action;
 use super::keywords::Home;
 use super::shapes::kind;
 use super::{Reader, keyword_name};
@@ -42,6 +43,8 @@ impl Reader<'_> {
             self.problem(&node.place, format!("a handler must be a mapping, found {}", kind(node)));
             return Vec::new();
         };
+        let rewritten = of_action(entries);
+        let entries = rewritten.as_ref().unwrap_or(entries);
         let entry = |name: &str| entries.iter().find(|entry| keyword_name(&entry.key) == name);
         if let Some(block) = entry("block") {
             let directives = self.block_directives(entries);
@@ -52,7 +55,7 @@ impl Reader<'_> {
             return Vec::new();
         }
         let Some(import) = entry("import_tasks") else { return self.handler(node, entries).into_iter().collect() };
-        let directives = self.import_directives(entries, "import_tasks").unwrap_or_default();
+        let directives = self.import_directives(entries, "import_tasks");
         self.within(directives, |reader| {
             let file = reader.imported_tasks(entries, import);
             file.and_then(|(path, place)| reader.with_path(path, &place, Self::handler_list)).unwrap_or_default()

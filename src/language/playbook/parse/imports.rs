@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crate::ansible::Ansible;
 use crate::inventory::{Entry, Node, NodeValue, Place, Problem, ScalarStyle, Source, looks};
 
-use super::arguments::key_values;
+use super::arguments::{first_word, key_values};
 use super::files::{self, Unread};
 use super::keywords::{Home, IMPORT_PLAYBOOK, Keyword, keyword};
 use super::search::{file_in, from_home, in_a_collection};
@@ -36,7 +36,7 @@ impl Reader<'_> {
         let mut block = Block::new(&node.place);
         // The name of an import is never shown, like that of a block.
         block.name = entries.iter().find(|entry| entry.key == "name").and_then(|entry| self.text(entry));
-        block.directives = self.import_directives(entries, "import_tasks")?;
+        block.directives = self.import_directives(entries, "import_tasks");
         self.around.push(block.directives.clone());
         let items = self.imported_tasks(entries, import).and_then(|(path, place)| {
             self.with_path(path, &place, |reader, root| {
@@ -48,8 +48,8 @@ impl Reader<'_> {
         Some(block)
     }
 
-    /// Reads the keywords beside an import of tasks or of a role. `None` if it calls a module too.
-    pub(super) fn import_directives(&mut self, entries: &[Entry], import: &str) -> Option<Directives> {
+    /// Reads the keywords beside an import of tasks or of a role.
+    pub(super) fn import_directives(&mut self, entries: &[Entry], import: &str) -> Directives {
         let mut directives = Directives::default();
         for entry in entries {
             match keyword_name(&entry.key) {
@@ -72,7 +72,7 @@ impl Reader<'_> {
                 },
             }
         }
-        Some(directives)
+        directives
     }
 
     fn is_of_tasks_only(&self, row: &Keyword) -> bool {
@@ -282,6 +282,24 @@ impl Reader<'_> {
             }
         }
     }
+}
+
+/// Returns the keys of a task with `action: import_tasks FILE` or `action: import_role …` as if the import were a key; `None` for any other task.
+pub(super) fn of_action(entries: &[Entry]) -> Option<Vec<Entry>> {
+    let action = entries.iter().find(|entry| entry.key == "action")?;
+    let line = action.value.get("module").unwrap_or(&action.value);
+    let (name, rest) = first_word(line.as_str()?);
+    if !matches!(keyword_name(name), "import_tasks" | "import_role") {
+        return None;
+    }
+    let value = if rest.trim().is_empty() {
+        let beside = action.value.as_mapping().unwrap_or_default().iter().filter(|entry| entry.key != "module");
+        NodeValue::Mapping(beside.cloned().collect())
+    } else {
+        NodeValue::String(rest.to_owned(), ScalarStyle::Quoted)
+    };
+    let import = Entry { key: name.to_owned(), key_place: line.place.clone(), value: Node::new(&line.place, value) };
+    Some(entries.iter().filter(|entry| entry.key != "action").cloned().chain([import]).collect())
 }
 
 /// Returns an import with all of its arguments in one mapping, also those in one line (`name=x`) and under `args:`. A bare path stays as it is.

@@ -40,6 +40,8 @@ impl Reader<'_> {
             self.problem(&node.place, format!("a task must be a mapping, found {found}"));
             return None;
         };
+        let rewritten = imports::of_action(entries);
+        let entries = rewritten.as_ref().unwrap_or(entries);
         let has = |name: &str| entries.iter().find(|entry| keyword_name(&entry.key) == name);
         if has("block").is_some() {
             let block = self.with_collections(entries, |reader| reader.block(node, entries));
@@ -59,7 +61,9 @@ impl Reader<'_> {
             self.problem(&import.key_place, "`import_playbook` must be in the list of plays, not in a list of tasks");
             return None;
         }
-        self.task(node, entries, Home::Task).map(|(task, _)| Item::Task(task))
+        // The tasks that a handler includes may have `listen`, but cannot be notified.
+        let home = if self.in_handlers { Home::Handler } else { Home::Task };
+        self.task(node, entries, home).map(|(task, _)| Item::Task(task))
     }
 
     fn block(&mut self, node: &Node, entries: &[Entry]) -> Block {

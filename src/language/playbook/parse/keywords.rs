@@ -1,4 +1,4 @@
-//! The keywords of plays, blocks and tasks: where each is allowed, and which are refused and why.
+//! The keywords of plays, blocks and tasks: where each is allowed, and which Ansible has removed.
 //!
 //! Source: ansible-core 2.21 `playbook/play.py`, `block.py`, `task.py`, `base.py` and `keyword_desc.yml`.
 
@@ -33,8 +33,8 @@ impl Home {
 pub(super) enum Verdict {
     /// The keyword is read.
     Read,
-    /// The keyword is an error; the text says what to do instead.
-    Refused(&'static str),
+    /// Ansible has removed the keyword; the text says what to do instead.
+    Removed(&'static str),
 }
 
 /// One row of the table of keywords.
@@ -56,12 +56,11 @@ const fn read(name: &'static str, homes: &'static [Home]) -> Keyword {
     Keyword { name, homes, verdict: Verdict::Read }
 }
 
-const fn refused(name: &'static str, homes: &'static [Home], instead: &'static str) -> Keyword {
-    Keyword { name, homes, verdict: Verdict::Refused(instead) }
+const fn removed(name: &'static str, homes: &'static [Home], instead: &'static str) -> Keyword {
+    Keyword { name, homes, verdict: Verdict::Removed(instead) }
 }
 
-const NO_INCLUDE: &str =
-    "Ansible no longer has it: write `import_tasks`, or `include_tasks` if the path depends on facts or a loop";
+const NO_INCLUDE: &str = "write `import_tasks`, or `include_tasks` if the path depends on facts or a loop";
 
 const KEYWORDS: &[Keyword] = &[
     read("name", ALL),
@@ -135,7 +134,7 @@ const KEYWORDS: &[Keyword] = &[
     read("import_tasks", TASK),
     read("async", TASK),
     read("poll", TASK),
-    refused("include", TASK, NO_INCLUDE),
+    removed("include", TASK, NO_INCLUDE),
     read("import_role", TASK),
 ];
 

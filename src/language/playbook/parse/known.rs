@@ -44,13 +44,8 @@ fn last(entries: &[&Entry], name: &str) -> Option<Variable> {
 }
 
 impl Reader<'_> {
-    /// Renders the path or name of an import with the variables of its play and the command line.
+    /// Renders a path, a name or tags with the variables of the play and the command line. The words of a list are joined with commas.
     pub(super) fn rendered(&self, node: &Node) -> Result<String, Problem> {
-        self.rendered_words(node)
-    }
-
-    /// Renders a text, or a template that gives a list of words, which are joined with commas.
-    pub(super) fn rendered_words(&self, node: &Node) -> Result<String, Problem> {
         if !node.as_str().is_some_and(is_template) {
             return Ok(scalar_text(node).unwrap_or_default());
         }

@@ -258,8 +258,8 @@ impl Reader<'_> {
         }
         match row.verdict {
             Verdict::Read => return Some(true),
-            Verdict::Refused(instead) => {
-                self.problem_with(&entry.key_place, format!("`{}` is not supported by quorate yet", row.name), instead);
+            Verdict::Removed(instead) => {
+                self.problem_with(&entry.key_place, format!("Ansible has removed `{}`", row.name), instead);
             }
         }
         Some(false)
@@ -295,10 +295,10 @@ fn without_collection(name: &str) -> &str {
     name.strip_prefix("ansible.builtin.").or_else(|| name.strip_prefix("ansible.legacy.")).unwrap_or(name)
 }
 
-/// Returns the name of a keyword without its collection; only imports have one.
+/// Returns the name of a keyword without its collection; only imports and `include` have one.
 fn keyword_name(key: &str) -> &str {
     let name = without_collection(key);
-    if name.starts_with("import_") { name } else { key }
+    if name.starts_with("import_") || name == "include" { name } else { key }
 }
 
 /// Lists names as in a sentence: "`a`, `b` and `c`".

@@ -100,7 +100,7 @@ impl Reader<'_> {
 
     /// Reads `import_role`: the tasks of a role in place of a task.
     pub(super) fn import_role(&mut self, entries: &[Entry], import: &Entry) -> Option<Block> {
-        let directives = self.import_directives(entries, "import_role")?;
+        let directives = self.import_directives(entries, "import_role");
         let import = with_arguments(entries, import);
         for key in ["apply", "rescuable"] {
             if let Some(node) = import.value.get(key).filter(|node| is_set(node)) {

@@ -188,7 +188,7 @@ impl Reader<'_> {
     pub(super) fn tags(&mut self, entry: &Entry) -> Vec<String> {
         let mut tags = Vec::new();
         for node in self.names(entry) {
-            let text = match self.rendered_words(&node) {
+            let text = match self.rendered(&node) {
                 Ok(text) => text,
                 Err(problem) => {
                     let help =
@@ -198,6 +198,10 @@ impl Reader<'_> {
                 }
             };
             for tag in text.split(',').map(str::trim) {
+                if matches!(tag, "all" | "tagged" | "untagged") {
+                    let message = format!("the tag `{tag}` is reserved: `--tags {tag}` also selects other tasks");
+                    self.warn(&node.place, message, "choose another name");
+                }
                 if !tag.is_empty() && !tags.iter().any(|known| known == tag) {
                     tags.push(tag.to_owned());
                 }
@@ -259,6 +263,16 @@ impl Reader<'_> {
         };
         let given = items.iter().filter(|item| !matches!(item.value, NodeValue::Null));
         given.filter_map(|item| self.expression(&entry.key, item)).collect()
+    }
+
+    /// Reads conditions on a task's result. If one is wrong, they become one at the place of that problem, which counts when they are evaluated.
+    pub(super) fn conditions_on_result(&mut self, entry: &Entry) -> Vec<Expression> {
+        let before = self.problems.len();
+        let conditions = self.expressions(entry);
+        match self.problems.get(before) {
+            Some(problem) => vec![Expression { place: problem.place.clone(), text: "true".to_owned() }],
+            None => conditions,
+        }
     }
 
     fn expression(&mut self, key: &str, node: &Node) -> Option<Expression> {

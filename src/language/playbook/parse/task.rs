@@ -123,13 +123,15 @@ impl Reader<'_> {
     /// Reads a keyword whose value Ansible checks only when the task runs.
     fn late_keyword(&mut self, entry: &Entry, draft: &mut Draft) {
         match entry.key.as_str() {
-            "until" => draft.until = self.expressions(entry),
+            "until" => draft.until = self.conditions_on_result(entry),
             "retries" => draft.retries = self.number(entry, i64::MIN, true),
             "delay" => draft.delay = self.number(entry, i64::MIN, false),
             "async" => draft.r#async = self.number(entry, i64::MIN, true),
             "poll" => draft.poll = self.number(entry, i64::MIN, true),
-            "changed_when" => draft.changed_when = Some(self.expressions(entry)).filter(|list| !list.is_empty()),
-            "failed_when" => draft.failed_when = Some(self.expressions(entry)).filter(|list| !list.is_empty()),
+            "changed_when" => {
+                draft.changed_when = Some(self.conditions_on_result(entry)).filter(|list| !list.is_empty())
+            }
+            "failed_when" => draft.failed_when = Some(self.conditions_on_result(entry)).filter(|list| !list.is_empty()),
             // The caller reads all other keywords: `block:`, `import_tasks:`.
             _ => {}
         }
@@ -256,7 +258,15 @@ impl Reader<'_> {
         let known = ["loop_var", "index_var", "label", "pause", "extended", "extended_allitems", "break_when"];
         self.check_keys(entries, &known, "`loop_control`");
         for entry in entries {
+            let before = flaws.len();
             self.deferred(flaws, |reader| reader.loop_setting(entry, &mut control));
+            // The engine finds a wrong value again, and fails the task before its first item.
+            match entry.key.as_str() {
+                _ if flaws.len() == before => {}
+                "break_when" => {}
+                "pause" => control.pause = Some(entry.value.clone()),
+                _ => control.templates.push(entry.clone()),
+            }
         }
         control
     }
@@ -266,7 +276,7 @@ impl Reader<'_> {
         match entry.key.as_str() {
             "label" => control.label = Some(entry.value.clone()).filter(|node| !matches!(node.value, NodeValue::Null)),
             "pause" => control.pause = self.number(entry, 0, false),
-            "break_when" => control.break_when = self.expressions(entry),
+            "break_when" => control.break_when = self.conditions_on_result(entry),
             _ if entry.value.as_str().is_some_and(is_template) => control.templates.push(entry.clone()),
             "loop_var" => control.loop_var = self.identifier(entry),
             "index_var" => control.index_var = self.identifier(entry),
