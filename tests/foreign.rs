@@ -99,6 +99,37 @@ module.exit_json(pin=module.params['pin'], text='x%sx' % module.params['pin'])
 }
 
 #[test]
+fn a_short_secret_inside_a_long_one_does_not_reveal_the_rest() {
+    let module = "from ansible.module_utils.basic import AnsibleModule
+module = AnsibleModule(argument_spec={'pin': {'no_log': True}, 'key': {'no_log': True}})
+module.exit_json(text='%(pin)s and %(key)s' % module.params)
+";
+    let play = "- {hosts: localhost, gather_facts: false, tasks: [unlock: {pin: zq7, key: front-zq7-rear}]}\n";
+    let all = verbose(&[("library/unlock.py", module), ("pb.yml", play)]);
+    assert!(!all.contains("front-") && !all.contains("-rear"), "{all}");
+}
+
+#[test]
+fn an_action_plugin_with_async_must_start_a_job_and_may_hide_its_result() {
+    let plugin = |result: &str| {
+        let head = "from ansible.plugins.action import ActionBase\nclass ActionModule(ActionBase):";
+        format!("{head}\n    def run(self, tmp=None, task_vars=None):\n        return {result}\n")
+    };
+    let hiding = plugin("{**self._low_level_execute_command('echo very-$((1 + 1))'), '_ansible_no_log': True}");
+    let play = "- hosts: localhost
+  gather_facts: false
+  tasks:
+    - {idle: , async: 20, register: idle, ignore_errors: true}
+    - {hiding: , async: 20, poll: 0, register: job}
+    - {async_status: {jid: '{{ job.ansible_job_id }}'}, register: end, until: end.finished, delay: 0.1, retries: 200}
+    - assert: {that: [idle is failed, \"end.stdout_lines == ['very-' ~ 2]\"]}
+";
+    let files = [("action_plugins/idle.py", &*plugin("{}")), ("action_plugins/hiding.py", &hiding), ("pb.yml", play)];
+    let all = verbose(&files);
+    assert!(!all.contains("very-2"), "{all}");
+}
+
+#[test]
 fn commands_and_modules_on_this_machine_inherit_its_path_and_locale() {
     let module = "import os
 from ansible.module_utils.basic import AnsibleModule

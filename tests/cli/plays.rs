@@ -81,3 +81,35 @@ fn a_role_is_found_in_a_collection_that_python_has_as_a_package() {
     let output = quorate.command(&RUN).env("PYTHONPATH", quorate.folder.path().join("packages")).output().unwrap();
     assert!(stdout(&output).contains("found it"), "{}", stderr(&output));
 }
+
+#[test]
+fn reserved_names_of_tags_and_variables_give_warnings() {
+    let tasks =
+        "{debug: , vars: {query: 1}, tags: untagged, register: until}, set_fact: {lookup: 1}, include_vars: more.yml";
+    let output = play("vars: {port: 1, harbour: 2},", tasks).file("more.yml", "range: 1\n").run(&RUN);
+    let said = stdout(&output) + &stderr(&output);
+    assert_eq!(code(&output), 0, "{said}");
+    assert!(said.contains("the tag `untagged` is reserved"), "{said}");
+    for (name, times) in [("port", 1), ("query", 1), ("until", 1), ("lookup", 1), ("range", 1), ("harbour", 0)] {
+        assert_eq!(said.matches(&format!("the variable `{name}` has a name that")).count(), times, "{name}: {said}");
+    }
+}
+
+#[test]
+fn a_task_with_run_once_whose_host_is_unreachable_fails_the_batch() {
+    let lost = "{ansible_connection: ssh, ansible_host: 127.0.0.1, ansible_port: 1}";
+    let output = play("", &format!("{{ping: , run_once: true, vars: {lost}}}, debug: {{msg: went on}}")).run(&RUN);
+    assert_eq!(code(&output), 4, "{}", stdout(&output));
+    assert!(!stdout(&output).contains("went on"), "{}", stdout(&output));
+}
+
+#[test]
+fn the_failed_task_of_a_rescue_has_no_secret_arguments() {
+    let hidden = "{command: 'false {{ word }}', vars: {word: very-secret}, no_log: true}";
+    let login = "uri: {url: 'http://127.0.0.1:1/', user: me, password: very-secret}";
+    for task in [hidden, login] {
+        let output = play("", &format!("{{block: [{task}], rescue: [debug: {{var: ansible_failed_task}}]}}")).run(&RUN);
+        let said = stdout(&output);
+        assert!(said.contains("action: ") && !said.contains("very-secret"), "{said}");
+    }
+}

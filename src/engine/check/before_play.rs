@@ -19,8 +19,13 @@ pub(crate) struct BeforePlay<'r> {
 impl<'r> BeforePlay<'r> {
     pub(crate) fn of(run: &'r Run, play: &'r Play, planned: &'r Planned) -> Self {
         let hosts: Arc<[String]> = planned.hosts.as_slice().into();
-        let lists =
-            Lists { all: Arc::clone(&hosts), live: Arc::clone(&hosts), batch: hosts, roles: play.roles.clone() };
+        let lists = Lists {
+            all: Arc::clone(&hosts),
+            live: Arc::clone(&hosts),
+            batch: hosts,
+            roles: play.roles.clone(),
+            ..Lists::default()
+        };
         Self { run, play, planned, lists, store: Store::default() }
     }
 

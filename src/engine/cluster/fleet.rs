@@ -40,6 +40,7 @@ impl<'e> PlayHosts<'e> {
             all: planned.hosts.as_slice().into(),
             live: engine.hosts.that(&planned.hosts, HostState::is_active).into(),
             batch: engine.hosts.that(batch, HostState::is_active).into(),
+            failed: engine.hosts.that(batch, HostState::has_failed).into(),
             roles: play.roles.clone(),
         };
         Self { engine, play, planned, turn: None, lists, chain: [&play.directives], resolved: Resolutions::default() }

@@ -38,8 +38,6 @@ pub(crate) enum Started<'b> {
 pub(crate) struct About {
     /// The task's name as displayed.
     pub(crate) name: String,
-    /// Its name without that of its role.
-    pub(crate) own: String,
     /// Whether the task runs once for all hosts.
     pub(crate) once: bool,
     /// Whether a failure on one host fails all hosts.

@@ -16,7 +16,7 @@ pub(crate) struct Ends {
     pub(crate) own: BTreeSet<String>,
     /// What hosts include by the task.
     pub(crate) included: Vec<(String, Inclusion)>,
-    /// Whether `any_errors_fatal` extends the failure to all hosts.
+    /// Whether `any_errors_fatal` or `run_once` extends the failure to all hosts.
     pub(crate) fatal: bool,
     /// The gravest of the hosts' faults.
     pub(crate) fault: Option<Fault>,

@@ -10,6 +10,7 @@ pub(crate) mod ends;
 pub(crate) mod execute;
 pub(crate) mod naming;
 pub(crate) mod outcome;
+pub(crate) mod reserved;
 pub(crate) mod role_runs;
 pub(crate) mod rolling;
 pub(crate) mod rounds;

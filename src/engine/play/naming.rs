@@ -50,7 +50,7 @@ pub(super) fn numbered(name: &str, number: usize) -> String {
 }
 
 /// Returns the name of the task's module as the playbook has it, perhaps with `ansible.builtin.` in front.
-fn written_module(task: &Task) -> String {
+pub(super) fn written_module(task: &Task) -> String {
     let place = &task.module_place;
     let written = place.source.text.get(place.start..place.end).unwrap_or_default().trim_matches(['"', '\'']);
     let is_it = written.strip_suffix(task.module.as_str()).is_some_and(|prefix| prefix.starts_with("ansible."))

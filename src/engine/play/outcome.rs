@@ -9,6 +9,7 @@ use crate::engine::live::members::NOT_RUN;
 use crate::engine::run::halt::{Halt, cause_of, worst};
 use crate::events::{Cause, Fault, Status, VERBOSE_ALWAYS, reason};
 use crate::modules::conditions::as_registered;
+use crate::modules::foreign::NO_JOB;
 use crate::modules::{BECOME_REFUSED, Failure, Outcome, UNJUDGED};
 
 /// The text that replaces a result with `no_log`.
@@ -77,6 +78,10 @@ pub(crate) struct TaskResult {
     pub(crate) is_verbose: Option<bool>,
     /// Whether the failure is not the module's answer, so that `failed_when`, `changed_when` and `until` do not apply.
     pub(crate) is_unjudged: bool,
+    /// Whether an action plugin has answered without running anything on the host.
+    pub(crate) has_no_job: bool,
+    /// The rendered arguments, if a `rescue` may ask for them.
+    pub(crate) arguments: Option<Map<String, Value>>,
     /// Whether `ignore_errors` does not apply to the failure.
     pub(crate) is_binding: bool,
     /// The failures that are ignored, if items decide that: in a loop, those that any item ignores.
@@ -110,6 +115,8 @@ impl TaskResult {
             hidden: false,
             is_verbose: None,
             is_unjudged: false,
+            has_no_job: false,
+            arguments: None,
             is_binding: false,
             ignoring: None,
             unshown: Unshown::default(),
@@ -146,10 +153,11 @@ impl TaskResult {
                 Self::of(Status::Skipped, None, result)
             }
             Err(failure) => {
+                let msg = registered_message(&failure);
                 let mut result = start(false, true);
                 result.extend(failure.result);
                 if result.get("msg").is_none_or(Value::is_string) {
-                    result.insert("msg".to_owned(), Value::from(as_registered(&failure.msg)));
+                    result.insert("msg".to_owned(), Value::from(msg));
                 }
                 let mut end = Self::of(Status::Failed, None, with_lines(result)).without_marks();
                 end.fail(failure.fault);
@@ -163,6 +171,7 @@ impl TaskResult {
     fn without_marks(mut self) -> Self {
         self.is_verbose = self.result.shift_remove(VERBOSE_ALWAYS).as_ref().and_then(Value::as_bool);
         self.is_unjudged = self.result.shift_remove(UNJUDGED).is_some();
+        self.has_no_job = self.result.shift_remove(NO_JOB).is_some();
         self.hidden = self.result.shift_remove(NO_LOG).is_some_and(|value| !value.is_null() && value != false);
         self
     }
@@ -177,6 +186,11 @@ impl TaskResult {
     /// Adds a value that the playbook sees, and output does not show.
     pub(super) fn add_unshown(&mut self, key: &str, value: Value) {
         self.result.insert(key.to_owned(), value);
+        self.leave_out_of_output(key);
+    }
+
+    /// Keeps a value of the result for the playbook only.
+    pub(super) fn leave_out_of_output(&mut self, key: &str) {
         self.unshown.keys.push(key.to_owned());
     }
 
@@ -365,6 +379,13 @@ impl TaskResult {
         }
         shown
     }
+}
+
+/// Returns the `msg` of a failure. As in Ansible, it says so if it is not the module's answer.
+fn registered_message(failure: &Failure) -> String {
+    let has_own_words = failure.msg == failure.cause.to_string();
+    let start = if has_own_words && failure.result.contains_key(UNJUDGED) { "Task failed: " } else { "" };
+    format!("{start}{}", as_registered(&failure.msg))
 }
 
 fn start(changed: bool, failed: bool) -> Map<String, Value> {

@@ -32,6 +32,8 @@ pub(crate) struct Lists {
     pub(crate) live: Arc<[String]>,
     /// `ansible_play_batch`: the hosts of this batch that did not fail.
     pub(crate) batch: Arc<[String]>,
+    /// `ansible_failed_hosts`: the hosts of this batch that have failed.
+    pub(crate) failed: Arc<[String]>,
     /// The roles whose variables all tasks of the play see.
     pub(crate) roles: Vec<Arc<Role>>,
 }
@@ -104,6 +106,8 @@ const MAGIC: &[&str] = &[
     "ansible_play_hosts",
     "ansible_play_hosts_all",
     "ansible_play_batch",
+    "ansible_current_hosts",
+    "ansible_failed_hosts",
     "ansible_play_name",
     "ansible_check_mode",
     "ansible_diff_mode",
@@ -121,6 +125,9 @@ const MAGIC: &[&str] = &[
     "quorate_run",
     "quorate_version",
 ];
+
+/// The magic variables that are not listed among those of a host in `hostvars`. Playbooks that go through them know only Ansible's.
+const NOT_IN_HOSTVARS: [&str; 3] = ["hostvars", "quorate_run", "quorate_version"];
 
 /// The Python of the control machine. Finding it may start a program, so it is not listed among the names of a scope.
 const PLAYBOOK_PYTHON: &str = "ansible_playbook_python";
@@ -168,8 +175,18 @@ pub(super) fn is_magic(name: &str) -> bool {
 }
 
 /// The names that every task has because of its keywords and its connection.
-const OF_KEYWORDS: [&str; 6] =
-    ["ansible_host", "ansible_ssh_host", "ansible_connection", "ansible_timeout", "ansible_ssh_timeout", "environment"];
+const OF_KEYWORDS: [&str; 10] = [
+    "ansible_host",
+    "ansible_ssh_host",
+    "ansible_connection",
+    "ansible_timeout",
+    "ansible_ssh_timeout",
+    "ansible_pipelining",
+    "ansible_ssh_pipelining",
+    "ansible_shell_executable",
+    "ansible_module_compression",
+    "environment",
+];
 
 /// The names of the variables that every host has without a definition.
 pub(crate) static BUILT_IN: LazyLock<HashSet<&str>> = LazyLock::new(|| {
@@ -252,10 +269,10 @@ impl<'a> HostScope<'a> {
             "ansible_role_names" => self.role_names(|_| true)?,
             "ansible_version" => ansible_version(),
             PLAYBOOK_PYTHON => Value::from(self.run.templates.ansible().playbook_python().to_string_lossy()),
-            "play_hosts" => Value::from(&*self.play?.lists.batch),
             "ansible_play_hosts" => Value::from(&*self.play?.lists.live),
             "ansible_play_hosts_all" => Value::from(&*self.play?.lists.all),
-            "ansible_play_batch" => Value::from(&*self.play?.lists.batch),
+            "ansible_play_batch" | "ansible_current_hosts" | "play_hosts" => Value::from(&*self.play?.lists.batch),
+            "ansible_failed_hosts" => Value::from(&*self.play?.lists.failed),
             "ansible_play_name" => Value::from(self.play?.name),
             "ansible_check_mode" => Value::from(options.check),
             "ansible_diff_mode" => Value::from(options.diff),
@@ -352,7 +369,7 @@ impl<'a> HostScope<'a> {
         }
         learned.extend(self.files().flat_map(|vars| vars.keys().cloned()));
         let mut names: Vec<&str> = learned.iter().chain(self.local.keys()).map(String::as_str).collect();
-        names.extend(MAGIC.iter().filter(|name| **name != "hostvars" || self.with_hostvars).copied());
+        names.extend(MAGIC.iter().filter(|name| self.with_hostvars || !NOT_IN_HOSTVARS.contains(name)).copied());
         names.extend(keys(&self.run.options.extra));
         names.extend(self.chain.iter().flat_map(|directives| keys(&directives.vars).chain(keys(&directives.params))));
         let of_play = self.play.iter().flat_map(|play| &play.lists.roles);

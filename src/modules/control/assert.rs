@@ -1,6 +1,6 @@
 //! `assert`: fails unless all conditions hold.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::contract::row::{Argument, CheckMode, Row, RunsOn, Shape};
 use crate::control::conditions::{Evaluator, expression, text_node, untrusted};
@@ -26,18 +26,25 @@ pub const ROW: Row = Row {
     ..Row::new("assert", "fails unless all conditions hold")
 };
 
+/// What playbooks find under `deprecations` if a condition is written as a template.
+const IN_BRACES: &str = "A condition should not be surrounded by templating delimiters.";
+
 struct Assert;
 
 impl Module for Assert {
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>> {
         Box::pin(async move {
             let evaluator = Evaluator::of(&call);
-            for condition in call.written.get("that").map(|that| conditions(&evaluator, that)).unwrap_or_default() {
-                if !holds(&call, &evaluator, &condition)? {
-                    return Err(refused(&call, &condition));
+            let conditions = call.written.get("that").map(|that| conditions(&evaluator, that)).unwrap_or_default();
+            for condition in &conditions {
+                if !holds(&call, &evaluator, condition)? {
+                    return Err(refused(&call, condition));
                 }
             }
             let mut result = Map::new();
+            if conditions.iter().filter_map(Node::as_str).any(is_all_template) {
+                result.insert("deprecations".to_owned(), json!([{"msg": IN_BRACES, "version": "2.23"}]));
+            }
             let said = call.args.get("success_msg").filter(|said| !said.is_null()).cloned();
             result.insert("msg".to_owned(), said.unwrap_or_else(|| Value::from("All assertions passed")));
             if call.flag("quiet") {

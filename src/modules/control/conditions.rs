@@ -185,9 +185,12 @@ pub fn is_about_undefined(message: &str) -> bool {
     message.contains("undefined") || message.contains("is not defined")
 }
 
-/// Returns a message with Ansible's words for what is undefined, which playbooks look for.
+/// Returns a message with Ansible's words for what is undefined or is not a condition, which playbooks look for.
 #[must_use]
 pub fn as_registered(message: &str) -> String {
+    if message.contains("` must be an expression or a list of them") {
+        return "Conditional expressions must be strings.".to_owned();
+    }
     let parts = message.split_once("` is not defined").and_then(|(head, after)| Some((head.rsplit_once('`')?, after)));
     let Some(((before, name), after)) = parts else { return message.to_owned() };
     match name.rsplit_once('.') {

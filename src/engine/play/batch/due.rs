@@ -74,7 +74,7 @@ impl Batch<'_> {
             let outer = group.handler.and_then(|handler| self.entry(host, handler));
             let due = outer.map_or_else(|| own.clone(), |outer| DueHandler { name: None, ..outer.due.clone() });
             let is_inherited = outer.is_some_and(|outer| outer.origin != Origin::Own);
-            let expected = match prepared.notifies(&prepared.scope(host, self.failure_vars(host))) {
+            let expected = match prepared.notifies(&prepared.scope(host, serde_json::Map::new())) {
                 _ if never_changes(group.task) => Vec::new(),
                 Ok(names) => self.due_handlers(&names, &due),
                 Err(_) => vec![due.clone()],

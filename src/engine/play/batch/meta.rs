@@ -1,14 +1,15 @@
 //! `meta`: the actions that a playbook requests from the engine itself.
 
+use serde_json::Map;
+
 use crate::engine::check::walk::action;
 use crate::engine::live::hosts::HostState;
 use crate::engine::play::at_work::Started;
 use crate::engine::play::course::Group;
+use crate::engine::play::task::PreparedTask;
 use crate::engine::play::worlds;
 use crate::engine::run::halt::{Break, input};
-use crate::engine::run::scope::HostScope;
-use crate::modules::meta::ACTIONS;
-use crate::playbook::{Directives, Expression};
+use crate::modules::meta::{ACTIONS, ROW};
 
 use super::Batch;
 
@@ -76,30 +77,20 @@ impl<'b> Batch<'b> {
                 }
                 Ok(hosts.clone())
             }
-            "flush_handlers" | "end_host" | "end_role" => self.wanted(chain, hosts),
-            _ if self.wanted(chain, hosts.get(..1).unwrap_or_default())?.is_empty() => Ok(Vec::new()),
+            "flush_handlers" | "end_host" | "end_role" => self.wanted(group, hosts),
+            _ if self.wanted(group, hosts.get(..1).unwrap_or_default())?.is_empty() => Ok(Vec::new()),
             _ => Ok(hosts.clone()),
         }
     }
 
-    /// Returns the hosts for which the task's conditions hold.
-    fn wanted(&self, chain: &[&'b Directives], hosts: &[String]) -> Result<Vec<String>, Break> {
-        let conditions: Vec<Expression> = chain.iter().flat_map(|d| d.when.iter().cloned()).collect();
-        if conditions.is_empty() {
-            return Ok(hosts.to_vec());
-        }
+    /// Returns those of the hosts for which the task's conditions hold.
+    fn wanted(&self, group: &Group<'b>, hosts: &[String]) -> Result<Vec<String>, Break> {
         let play_hosts = self.hosts();
+        let prepared = PreparedTask::new(&play_hosts, &group.chain, group.task, &ROW);
         let mut wanted = Vec::new();
         for host in hosts {
-            let scope = HostScope {
-                chain: chain.get(1..).unwrap_or_default(),
-                local: self.failure_vars(host),
-                ..play_hosts.scope(host)
-            };
-            let holds = self.engine.run.templates.holds(&conditions, &scope);
-            if holds.map_err(|problem| input(problem.to_string()))? {
-                wanted.push(host.clone());
-            }
+            let skipped = prepared.skipped(&prepared.scope(host, Map::new())).map_err(|failure| input(failure.msg))?;
+            wanted.extend(skipped.is_none().then(|| host.clone()));
         }
         Ok(wanted)
     }

@@ -12,8 +12,6 @@ pub(crate) mod start;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use serde_json::Value;
-
 use crate::engine::cluster::asker::Asker;
 use crate::engine::cluster::fleet::PlayHosts;
 use crate::engine::live::context::Engine;
@@ -29,6 +27,7 @@ use super::course::{Course, Group};
 use super::debt::{Debt, Origin};
 use super::ends::Ends;
 use super::naming::play_key;
+use super::reserved;
 use super::role_runs::RoleRuns;
 use super::steps::Steps;
 
@@ -67,8 +66,8 @@ pub(crate) struct Batch<'b> {
     /// Included roles whose variables all tasks see.
     pub(crate) roles: Vec<Arc<Role>>,
     role_runs: RoleRuns<'b>,
-    /// The last failed task of each host and its result, for `rescue`.
-    pub(crate) failures: HashMap<String, LastFailure>,
+    /// The next step that the last failure of each host names.
+    advice: HashMap<String, Option<String>>,
 }
 
 /// A name or topic that a task has notified.
@@ -76,16 +75,6 @@ struct Notice {
     name: String,
     due: DueHandler,
     origin: Origin,
-}
-
-/// The last task that failed on a host.
-pub(crate) struct LastFailure {
-    /// `ansible_failed_task`.
-    pub(crate) task: Value,
-    /// `ansible_failed_result`.
-    pub(crate) result: Value,
-    /// The next step that the failure names.
-    pub(crate) next: Option<String>,
 }
 
 /// How a batch has ended, if the run did not halt.
@@ -127,7 +116,7 @@ impl<'b> Batch<'b> {
             has_ended_play: false,
             roles: play.roles.clone(),
             role_runs: RoleRuns::default(),
-            failures: HashMap::new(),
+            advice: HashMap::new(),
         };
         if !play.directives.when.is_empty() {
             let unconditional = Directives { when: Vec::new(), ..play.directives.clone() };
@@ -191,6 +180,9 @@ impl<'b> Batch<'b> {
     /// Runs the whole play: each section, then its handlers.
     pub(super) async fn perform(&mut self) -> Result<(), Break> {
         self.strategy = self.chosen_strategy()?;
+        if let Some(first) = self.slots.first() {
+            reserved::check_scope(self.engine, &self.hosts().scope(first));
+        }
         let mut course = Course::new(Steps::of(self.play), &self.slots, self.forces_handlers());
         let mut work = Work::default();
         let end = self.go_on(&mut course, &mut work).await;
@@ -304,17 +296,7 @@ impl<'b> Batch<'b> {
     /// Marks a host as failed with `fault`, so that it takes no part in later plays.
     fn mark_failed(&self, host: &str, fault: Fault, blame: Blame) {
         self.engine.hosts.update(host, |state| state.after_failure(fault, blame));
-        let next = self.failures.get(host).and_then(|failure| failure.next.clone());
+        let next = self.advice.get(host).cloned().flatten();
         self.engine.progress(|progress| progress.advice.extend(next));
-    }
-
-    /// Returns the variables that describe a host's last failure, for use in its `rescue`.
-    fn failure_vars(&self, host: &str) -> serde_json::Map<String, Value> {
-        let mut local = serde_json::Map::new();
-        if let Some(LastFailure { task, result, .. }) = self.failures.get(host) {
-            local.insert("ansible_failed_task".to_owned(), task.clone());
-            local.insert("ansible_failed_result".to_owned(), result.clone());
-        }
-        local
     }
 }

@@ -1,7 +1,5 @@
 //! Takes in the results of a task: which hosts fail, which handlers are notified, and whether the run goes on.
 
-use serde_json::{Value, json};
-
 use crate::engine::live::hosts::{Blame, HostState};
 use crate::engine::play::at_work::{About, Ended, HostEnd};
 use crate::engine::play::course::Group;
@@ -12,7 +10,7 @@ use crate::engine::run::halt::{Break, Halt, halts, input};
 use crate::engine::run::nodes::as_text;
 use crate::events::{Fault, Status};
 
-use super::{Batch, LastFailure};
+use super::Batch;
 
 /// How a task ended on all of its hosts.
 #[derive(Debug, Default)]
@@ -69,7 +67,7 @@ impl<'b> Batch<'b> {
         for (host, end) in results {
             match end.status {
                 Status::Ok => self.take_success(group, about, host, end)?,
-                Status::Failed => self.take_failure(group, about, host, end),
+                Status::Failed => self.take_failure(group, host, end),
                 Status::Unreachable => lost = lost.and(self.take_lost_connection(host, end)),
                 Status::Skipped | Status::Ignored => {}
             }
@@ -88,7 +86,8 @@ impl<'b> Batch<'b> {
         if about.once && !ends.own.is_empty() {
             self.share_failure(group, &mut ends);
         }
-        ends.fatal = about.fatal && ends.fault.is_some();
+        // A task with `run_once` works for the whole batch, also for hosts that pass it by.
+        ends.fatal = (about.fatal || about.once) && ends.fault.is_some();
         self.check_run_goes_on(about, results)?;
         Ok(ends)
     }
@@ -102,13 +101,8 @@ impl<'b> Batch<'b> {
         Ok(())
     }
 
-    fn take_failure(&mut self, group: &Group<'b>, about: &About, host: &str, end: &TaskResult) {
-        let failure = LastFailure {
-            task: json!({"name": about.own, "action": group.task.module}),
-            result: Value::Object(end.result.clone()),
-            next: end.own_cause(host).and_then(|cause| cause.next),
-        };
-        self.failures.insert(host.to_owned(), failure);
+    fn take_failure(&mut self, group: &Group<'b>, host: &str, end: &TaskResult) {
+        self.advice.insert(host.to_owned(), end.own_cause(host).and_then(|cause| cause.next));
         let fault = end.fault.unwrap_or(Fault::Failed);
         if !group.rescuable || halts(fault) {
             self.mark_failed(host, fault, Blame::Own);

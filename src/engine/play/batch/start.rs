@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use futures_util::StreamExt as _;
-use serde_json::{Map, Value};
+use serde_json::Map;
 
 use crate::engine::check::walk::starts_at;
 use crate::engine::cluster::broken_first::{may_restart, put_broken_first};
@@ -11,7 +11,8 @@ use crate::engine::cluster::fleet::PlayHosts;
 use crate::engine::play::at_work::{About, EndSender, Started, Work};
 use crate::engine::play::course::Group;
 use crate::engine::play::earlier::Inheritance;
-use crate::engine::play::naming::{own_name, task_name};
+use crate::engine::play::naming::task_name;
+use crate::engine::play::reserved;
 use crate::engine::play::steps::Step;
 use crate::engine::play::task::PreparedTask;
 use crate::engine::run::halt::{Break, Halt, input};
@@ -80,6 +81,10 @@ impl<'b> Batch<'b> {
         if !self.confirm_step(&about.name, first).await? {
             return Ok(Started::Passed(group));
         }
+        for directives in &group.chain {
+            reserved::check_entries(self.engine, &directives.vars);
+            reserved::check_entries(self.engine, &directives.params);
+        }
         let mut sharers = None;
         if about.once {
             targets.truncate(1);
@@ -107,7 +112,8 @@ impl<'b> Batch<'b> {
                 .iter()
                 .filter_map(|host| Some((host.clone(), self.inheritance(host, group.handler?)?)))
                 .collect(),
-            targets: targets.iter().map(|host| (host.clone(), self.failure_vars(host))).collect(),
+            is_rescuable: group.rescuable,
+            targets: targets.clone(),
         };
         work.begin(group, about, &targets, |ends| Box::pin(launch.run(ends)));
         Ok(Started::AtWork)
@@ -129,7 +135,7 @@ impl<'b> Batch<'b> {
     /// Returns the properties of a task, by its keywords as its first host sees them.
     fn about(&self, prepared: &PreparedTask<'_>, first: &str, handler: bool) -> Result<About, Halt> {
         let PreparedTask { task, row, .. } = prepared;
-        let scope = prepared.scope(first, self.failure_vars(first));
+        let scope = prepared.scope(first, Map::new());
         let once = row.once_per_batch || prepared.flag(&scope, "run_once", |d| d.run_once.as_ref()).unwrap_or(false);
         let name = task_name(task, &scope);
         Ok(About {
@@ -141,7 +147,6 @@ impl<'b> Batch<'b> {
                 acts: self.engine.permit.is_some() && row.acts_unannounced(),
             },
             name,
-            own: own_name(task, &scope),
             once: self.needs_lockstep("run_once", once),
             fatal: self.needs_lockstep("any_errors_fatal", self.is_fatal(prepared, &scope)),
             width: self.width(prepared, &scope)?,
@@ -222,8 +227,9 @@ struct Launch<'b> {
     sharers: Option<Vec<String>>,
     handler: Option<String>,
     inherited: HashMap<String, Inheritance>,
-    /// The hosts that run the task, each with the variables of its last failure.
-    targets: Vec<(String, Map<String, Value>)>,
+    is_rescuable: bool,
+    /// The hosts that run the task.
+    targets: Vec<String>,
 }
 
 impl Launch<'_> {
@@ -233,10 +239,11 @@ impl Launch<'_> {
         prepared.name = self.name;
         prepared.handler = self.handler;
         prepared.inherited = self.inherited;
+        prepared.is_rescuable = self.is_rescuable;
         prepared.sharers = self.sharers.as_deref();
         let mut each: Vec<BoxFuture<'_, ()>> = Vec::new();
-        for (host, local) in &self.targets {
-            each.push(Box::pin(async { ends.send(host, prepared.on_host(host, local.clone()).await) }));
+        for host in &self.targets {
+            each.push(Box::pin(async { ends.send(host, prepared.on_host(host).await) }));
         }
         futures_util::stream::iter(each).buffer_unordered(self.width).collect::<()>().await;
         prepared.perform_jobs().await;

@@ -16,9 +16,12 @@ use crate::playbook::template::text_of;
 use super::PreparedTask;
 
 impl PreparedTask<'_> {
-    /// Returns the rendered arguments, completed with defaults.
-    pub(super) fn arguments(&self, scope: &HostScope<'_>) -> Result<Map<String, Value>, Failure> {
-        let rendered = self.rendered(scope).map_err(Failure::unjudged)?;
+    /// Checks the rendered arguments, and completes them with defaults.
+    pub(super) fn completed(
+        &self,
+        scope: &HostScope<'_>,
+        rendered: Map<String, Value>,
+    ) -> Result<Map<String, Value>, Failure> {
         let mut args = complete(self.row, rendered).map_err(|failure| self.with_place(failure))?;
         let role = self.own_role().map(AsRef::as_ref);
         role_files::in_arguments(
@@ -29,24 +32,27 @@ impl PreparedTask<'_> {
         Ok(args)
     }
 
-    fn rendered(&self, scope: &HostScope<'_>) -> Result<Map<String, Value>, Failure> {
+    /// Returns the rendered arguments.
+    pub(super) fn rendered(&self, scope: &HostScope<'_>) -> Result<Map<String, Value>, Failure> {
         let entries = self.written.as_mapping().unwrap_or_default();
         // `assert` evaluates its conditions itself, one after the other. Only `set_fact` renders the names of its arguments.
         let is_condition = |key: &str| self.row.name == assert::ROW.name && key == "that";
         let is_special = |key: &str| is_condition(key) || (is_template(key) && self.row.name != set_fact::ROW.name);
         if self.written.tag.is_some() || !entries.iter().any(|entry| is_special(&entry.key)) {
-            return Ok(if let Value::Object(args) = scope.render_arguments(&self.written)? {
-                args
-            } else {
-                Map::new()
-            });
+            return Ok(
+                if let Value::Object(args) = scope.render_arguments(&self.written).map_err(Failure::unjudged)? {
+                    args
+                } else {
+                    Map::new()
+                },
+            );
         }
         let mut args = Map::new();
         for entry in entries {
             let value = if is_condition(&entry.key) {
                 Some(entry.value.to_json())
             } else {
-                scope.unless_omitted(&entry.value)?
+                scope.unless_omitted(&entry.value).map_err(Failure::unjudged)?
             };
             args.extend(value.map(|value| (entry.key.clone(), value)));
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::engine::play::outcome::TaskResult;
+use crate::engine::play::reserved;
 use crate::engine::run::halt::halts;
 use crate::engine::run::scope::HostScope;
 use crate::events::{Diff, Fault, Kind, Status};
@@ -15,16 +16,16 @@ use crate::modules::{self, Failure};
 use crate::playbook::Expression;
 use crate::transport::LateOutput;
 
-use super::PreparedTask;
 use super::background::Pace;
 use super::register::Item;
+use super::{PreparedTask, is_about};
 
 impl PreparedTask<'_> {
     /// Returns the result of a skipped task if its condition does not hold, and `None` if it does.
     pub(crate) fn skipped(&self, scope: &HostScope<'_>) -> Result<Option<TaskResult>, Failure> {
         let conditions: Vec<Expression> = self.chain.iter().flat_map(|d| d.when.iter().cloned()).collect();
         let judged = self.evaluator(scope).judge(&conditions);
-        let judged = judged.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()))?;
+        let judged = judged.map_err(|problem| Failure::new(Fault::Failed, problem.to_string()).unjudged())?;
         judged.warnings.into_iter().for_each(|text| self.engine.warn_once(text));
         let unmet = judged.unmet.and_then(|index| conditions.get(index));
         Ok(unmet.map(|condition| TaskResult::skipped(&condition.text)))
@@ -135,6 +136,9 @@ impl PreparedTask<'_> {
     }
 
     pub(crate) fn holds(&self, conditions: &[Expression], scope: &HostScope<'_>) -> Result<bool, Problem> {
+        if let Some(flaw) = self.task.directives.flaws.iter().find(|flaw| is_about(flaw, conditions)) {
+            return Err(flaw.clone());
+        }
         let judged = self.evaluator(scope).judge(conditions)?;
         judged.warnings.into_iter().for_each(|text| self.engine.warn_once(text));
         Ok(judged.unmet.is_none())
@@ -144,14 +148,15 @@ impl PreparedTask<'_> {
     async fn attempt(&self, scope: &HostScope<'_>) -> TaskResult {
         let late = LateOutput::default();
         let pace = self.pace(scope).await;
-        let (answer, delegated_to) = match &pace {
+        let mut end = match &pace {
             Ok(Pace::Waits) => self.call(scope, None).await,
             Ok(Pace::Within) => self.call(scope, Some(&late)).await,
-            Ok(Pace::Background) => (self.put_off(scope), None),
-            Err(failure) => (Err(failure.clone()), None),
+            Ok(Pace::Background) => TaskResult::from_answer(self.put_off(scope)),
+            Err(failure) => TaskResult::from_answer(Err(failure.clone())),
         };
-        let mut end = TaskResult::from_answer(answer);
-        end.delegated_to = delegated_to;
+        if self.row.name == modules::assert::ROW.name {
+            end.leave_out_of_output("deprecations");
+        }
         // A check run starts no job, but later tasks ask for its end.
         if matches!(pace, Ok(Pace::Within)) || (matches!(pace, Ok(Pace::Waits)) && self.is_detached(scope)) {
             self.as_job(scope, &mut end, late);
@@ -222,6 +227,7 @@ impl PreparedTask<'_> {
         let facts = end.result.get("ansible_facts").filter(|_| has_facts);
         let Some(Value::Object(facts)) = facts else { return };
         let sets = self.row.name == modules::set_fact::ROW.name;
+        facts.keys().filter(|_| sets).for_each(|name| reserved::check(self.engine, name, &self.task.place));
         let cacheable = self.written.get("cacheable").filter(|_| sets).and_then(|node| scope.render(node).ok());
         let keeps = !sets || cacheable.as_ref().and_then(boolean).unwrap_or(false);
         self.share(host, |host| {

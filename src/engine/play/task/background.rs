@@ -91,7 +91,7 @@ impl PreparedTask<'_> {
 
     /// Returns the result of a task that was put into the background.
     pub(super) fn put_off(&self, scope: &HostScope<'_>) -> Result<Outcome, Failure> {
-        self.arguments(scope)?;
+        self.completed(scope, self.rendered(scope)?)?;
         let id = new_id();
         self.engine.kept.of::<Jobs>().begin(&id);
         let job = Job { id: id.clone(), host: scope.host.to_owned(), local: scope.local.clone() };
@@ -113,6 +113,12 @@ impl PreparedTask<'_> {
         if end.is_unjudged || end.result.contains_key("timedout") || end.status == Status::Unreachable {
             return;
         }
+        if end.has_no_job && end.status == Status::Ok && !self.is_detached(scope) {
+            let what = format!("`{}` runs nothing on the host, so it can't have `async`", self.task.module);
+            let failure = Failure::new(Fault::Failed, what).registered_as("No job id was returned by the async task");
+            *end = TaskResult { delegated_to: end.delegated_to.take(), ..TaskResult::from_answer(Err(failure)) };
+            return;
+        }
         let id = new_id();
         end.result.extend([("finished".to_owned(), Value::from(true)), ("started".to_owned(), Value::from(true))]);
         if late.has_child() || self.is_detached(scope) {
@@ -130,11 +136,11 @@ impl PreparedTask<'_> {
     async fn perform_job(&self, job: &Job) {
         let scope = self.scope(&job.host, job.local.clone());
         let late = LateOutput::default();
-        let answer = match self.plain(&scope) {
-            Ok(None) => self.call(&scope, Some(&late)).await.0,
-            Ok(Some(plain)) => Box::pin(self.as_plain(&plain).call(&scope, Some(&late))).await.0,
-            Err(failure) => Err(failure),
+        let end = match self.plain(&scope) {
+            Ok(None) => self.call(&scope, Some(&late)).await,
+            Ok(Some(plain)) => Box::pin(self.as_plain(&plain).call(&scope, Some(&late))).await,
+            Err(failure) => TaskResult::from_answer(Err(failure)),
         };
-        self.engine.kept.of::<Jobs>().end(&job.id, TaskResult::from_answer(answer).for_job(), late);
+        self.engine.kept.of::<Jobs>().end(&job.id, end.for_job(), late);
     }
 }

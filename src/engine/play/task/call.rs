@@ -10,6 +10,7 @@ use crate::engine::check::turns;
 use crate::engine::cluster::{gates, locking};
 use crate::engine::live::connections::NoSession;
 use crate::engine::live::escalation;
+use crate::engine::play::outcome::TaskResult;
 use crate::engine::run::interrupt::StopRequest;
 use crate::engine::run::reach::{Resolved, resolve};
 use crate::engine::run::scope::HostScope;
@@ -53,23 +54,29 @@ struct Access {
 }
 
 impl PreparedTask<'_> {
-    /// Returns the module's answer, and the name of the other host that gave it, if any.
-    pub(super) async fn call(
-        &self,
-        scope: &HostScope<'_>,
-        late: Option<&LateOutput>,
-    ) -> (Result<Outcome, Failure>, Option<String>) {
-        let delegate = match self.delegate(scope) {
+    /// Calls the module, on the host or on its delegate.
+    pub(super) async fn call(&self, scope: &HostScope<'_>, late: Option<&LateOutput>) -> TaskResult {
+        let delegated_to = match self.delegate(scope) {
             Ok(delegate) => delegate,
-            Err(failure) => return (Err(failure), None),
+            Err(failure) => return TaskResult::from_answer(Err(failure)),
         };
-        let answer = self.call_on(scope, delegate.as_deref().unwrap_or(scope.host), late.cloned()).await;
-        (answer, delegate)
+        let rendered = self.rendered(scope);
+        let arguments = rendered.as_ref().ok().filter(|_| self.is_rescuable).cloned();
+        let answer = match rendered.and_then(|rendered| self.completed(scope, rendered)) {
+            Ok(args) => self.call_on(scope, delegated_to.as_deref().unwrap_or(scope.host), args, late.cloned()).await,
+            Err(failure) => Err(failure),
+        };
+        TaskResult { delegated_to, arguments, ..TaskResult::from_answer(answer) }
     }
 
     /// Calls the module until it answers, or until no further attempt may help.
-    async fn call_on(&self, scope: &HostScope<'_>, host: &str, late: Option<LateOutput>) -> Result<Outcome, Failure> {
-        let args = self.arguments(scope)?;
+    async fn call_on(
+        &self,
+        scope: &HostScope<'_>,
+        host: &str,
+        args: Map<String, Value>,
+        late: Option<LateOutput>,
+    ) -> Result<Outcome, Failure> {
         let mut attempts =
             Attempts { number: 1, may_repeat: self.row.begins_anew.with(&args), late, ..Attempts::default() };
         loop {

@@ -11,6 +11,7 @@ use crate::engine::check::tasks;
 use crate::engine::check::walk::{each_item_with_directives, handler_chain};
 use crate::engine::live::library::Inclusion;
 use crate::engine::play::outcome::TaskResult;
+use crate::engine::play::reserved;
 use crate::engine::play::worlds::growths;
 use crate::engine::run::nodes;
 use crate::engine::run::scope::HostScope;
@@ -36,10 +37,7 @@ impl PreparedTask<'_> {
         };
         match read {
             Ok(file) => {
-                // Each host gets the variables of its own last failure.
-                let mut local = scope.local.clone();
-                local.retain(|name, _| !name.starts_with("ansible_failed_"));
-                let inclusion = Inclusion { file, local };
+                let inclusion = Inclusion { file, local: scope.local.clone() };
                 TaskResult { included: vec![inclusion], ..end }
             }
             Err(failure) => TaskResult { is_binding: true, is_unjudged: true, ..TaskResult::from_answer(Err(failure)) },
@@ -166,6 +164,7 @@ impl PreparedTask<'_> {
         if arguments.get("hash_behaviour").is_some_and(|how| how == "merge") {
             entries.iter_mut().for_each(|entry| merge_with_known(scope, entry));
         }
+        reserved::check_entries(self.engine, &entries);
         let shown = entries.iter().map(|entry| (entry.key.clone(), entry.value.to_json())).collect();
         end.result.shift_remove("include");
         end.result.insert("ansible_facts".to_owned(), Value::Object(shown));

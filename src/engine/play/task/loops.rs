@@ -14,7 +14,7 @@ use crate::playbook::LoopControl;
 use crate::playbook::template::text_of;
 
 use super::register::Item;
-use super::{PreparedTask, yes_or_no};
+use super::{PreparedTask, not_converted, yes_or_no};
 
 /// The variable that `extended: true` adds.
 const EXTENDED: &str = "ansible_loop";
@@ -67,14 +67,20 @@ impl PreparedTask<'_> {
     /// Returns `loop_control` with the templates in its names and switches rendered.
     fn control(&self, scope: &HostScope<'_>) -> Result<LoopControl, Failure> {
         let mut control = self.task.loop_control.clone();
+        // A pause that cannot be rendered yet may depend on the item.
+        let pause = Self::own_keyword(scope, control.pause.as_ref()).ok().flatten();
+        if let Some(pause) = pause.filter(|pause| Self::seconds(pause).is_none()) {
+            let failure = Failure::new(Fault::Failed, format!("`pause` must be a number of seconds, not {pause}"));
+            return Err(failure.registered_as(not_converted("pause", &pause, "float")));
+        }
         for entry in std::mem::take(&mut control.templates) {
             let Some(value) = Self::own_keyword(scope, Some(&entry.value))? else { continue };
             let keyword = entry.key.as_str();
             match keyword {
                 "loop_var" => control.loop_var = Some(variable_name(keyword, &value)?),
                 "index_var" => control.index_var = Some(variable_name(keyword, &value)?),
-                "extended" => control.extended = yes_or_no(keyword, &value)?,
-                _ => control.extended_allitems = Some(yes_or_no(keyword, &value)?),
+                "extended" => control.extended = switch(keyword, &value)?,
+                _ => control.extended_allitems = Some(switch(keyword, &value)?),
             }
         }
         Ok(control)
@@ -107,7 +113,7 @@ impl PreparedTask<'_> {
             Err(_) if end.status == Status::Unreachable => true,
             Err(problem) => {
                 end.suppress_failure("break_when");
-                end.add_unshown("break_when_result", Value::from(problem.message.as_str()));
+                end.add_unshown("break_when_result", Value::from(as_registered(&problem.message)));
                 end.show_as(problem.to_string());
                 end.fail(end.fault.unwrap_or(Fault::Failed));
                 true
@@ -156,7 +162,7 @@ impl PreparedTask<'_> {
         // `when` may skip the task, and then its loop does not matter.
         Box::new(match self.skipped(scope) {
             Ok(Some(skipped)) => skipped,
-            _ => TaskResult::failure(Fault::Failed, msg),
+            _ => TaskResult::from_answer(Err(Failure::new(Fault::Failed, msg).unjudged())),
         })
     }
 
@@ -202,7 +208,15 @@ fn variables(control: &LoopControl, items: &[Value], index: usize) -> Map<String
 /// Reads the rendered value of `loop_var` or `index_var`.
 fn variable_name(keyword: &str, value: &Value) -> Result<String, Failure> {
     let name = text_of(value);
-    check_names(keyword, [&name]).map(|()| name)
+    match check_names(keyword, [&name]) {
+        Ok(()) => Ok(name),
+        Err(failure) => Err(failure.registered_as(format!("Invalid '{keyword}': Invalid variable name '{name}'."))),
+    }
+}
+
+/// Reads the rendered value of `extended` or `extended_allitems`.
+fn switch(keyword: &str, value: &Value) -> Result<bool, Failure> {
+    yes_or_no(keyword, value).map_err(|failure| failure.registered_as(not_converted(keyword, value, "bool")))
 }
 
 fn flat(value: Value) -> Vec<Value> {

@@ -6,6 +6,7 @@ pub(crate) mod background;
 pub(crate) mod call;
 pub(crate) mod checking;
 pub(crate) mod computed;
+pub(crate) mod failed;
 pub(crate) mod including;
 pub(crate) mod loops;
 pub(crate) mod permission;
@@ -35,7 +36,7 @@ use crate::modules::arguments::{boolean, int, written};
 use crate::modules::conditions::Evaluator;
 use crate::modules::{Failure, Row};
 use crate::playbook::template::text_of;
-use crate::playbook::{Directives, Play, Task};
+use crate::playbook::{Directives, Expression, Play, Task};
 
 use super::at_work::HostEnd;
 use super::earlier::Inheritance;
@@ -65,6 +66,8 @@ pub(crate) struct PreparedTask<'t> {
     pub(crate) inherited: HashMap<String, Inheritance>,
     /// Whether an unreachable host cannot be ignored, as in a rolling play.
     pub(crate) strict: bool,
+    /// Whether a block around the task has a `rescue`.
+    pub(crate) is_rescuable: bool,
     pub(crate) fleet: PlayFleet<'t>,
     /// Tasks that the playbook does not wait for.
     jobs: Mutex<Vec<Job>>,
@@ -116,6 +119,7 @@ impl<'t> PreparedTask<'t> {
             handler: None,
             inherited: HashMap::new(),
             strict: hosts.play.rolling.is_some(),
+            is_rescuable: false,
             fleet,
             jobs: Mutex::default(),
             shared: OnceLock::new(),
@@ -123,7 +127,7 @@ impl<'t> PreparedTask<'t> {
     }
 
     /// Runs the task on one host, unless the run is to stop or can no longer write its journal.
-    pub(super) async fn on_host(&self, host: &'t str, local: Map<String, Value>) -> HostEnd {
+    pub(super) async fn on_host(&self, host: &'t str) -> HostEnd {
         // When the run is asked to stop, running tasks finish and no more start.
         if self.engine.goes_on_with(host).is_err() {
             return Ok(None);
@@ -134,21 +138,25 @@ impl<'t> PreparedTask<'t> {
             progress.touched.insert(host.to_owned());
             progress.running.insert(host.to_owned());
         });
-        let end = self.run_on(host, local).await;
+        let end = self.run_on(host).await;
         self.engine.progress(|progress| progress.running.remove(host));
         end.map(|end| Some((host.to_owned(), end)))
     }
 
     /// Runs the whole task on one host, including its loop. Registers the result, and emits the event for its end.
-    async fn run_on(&self, host: &'t str, local: Map<String, Value>) -> Result<TaskResult, Halt> {
+    async fn run_on(&self, host: &'t str) -> Result<TaskResult, Halt> {
         let (scope, mut end) = match self.inherited.get(host) {
-            Some(inheritance) => Box::pin(self.run_inherited(host, local, inheritance)).await?,
-            None => self.run_with(self.scope(host, local)).await?,
+            Some(inheritance) => Box::pin(self.run_inherited(host, inheritance)).await?,
+            None => self.run_with(self.scope(host, Map::new())).await?,
         };
         self.register(&scope, &mut end);
         if self.ignores(&scope, &end) {
             end.status = Status::Ignored;
         }
+        if end.status == Status::Failed && self.is_rescuable {
+            self.keep_for_rescue(&scope, &mut end);
+        }
+        end.arguments = None;
         let warnings = self.engine.run.templates.take_warnings().into_iter().chain(self.engine.store.take_warnings());
         // The warning of a lookup may name its terms.
         let shown = warnings.filter(|_| !end.hidden).chain(self.engine.run.templates.take_cautions());
@@ -182,12 +190,11 @@ impl<'t> PreparedTask<'t> {
     async fn run_inherited(
         &self,
         host: &'t str,
-        local: Map<String, Value>,
         inheritance: &Inheritance,
     ) -> Result<(HostScope<'t>, TaskResult), Halt> {
         let mut views = inheritance.views.iter().cloned();
         loop {
-            let local = views.next().into_iter().flatten().chain(local.clone()).collect();
+            let local = views.next().unwrap_or_default();
             let (scope, end) = self.run_with(self.scope(host, local)).await?;
             if end.is_ruled_out() && views.len() > 0 {
                 continue;
@@ -341,13 +348,30 @@ impl<'t> PreparedTask<'t> {
     }
 
     fn shared(&self) -> &Shared {
-        self.shared.get_or_init(|| Shared {
-            flaw: tasks::flaw(self.engine.run, self.task, self.chain),
-            late_flaw: tasks::in_late_conditions(self.engine.run, self.task),
-            uses_own_result: self.mentions_own_result(),
-            items: self.task.r#loop.clone().map(Arc::new),
+        self.shared.get_or_init(|| {
+            let first = tasks::flaw(self.engine.run, self.task, self.chain);
+            let mut flaws = first.iter().chain(&self.task.directives.flaws);
+            let late_flaw = flaws.clone().find(|flaw| self.is_about_result(flaw)).cloned();
+            Shared {
+                flaw: flaws.find(|flaw| !self.is_about_result(flaw)).cloned(),
+                late_flaw: late_flaw.or_else(|| tasks::in_late_conditions(self.engine.run, self.task)),
+                uses_own_result: self.mentions_own_result(),
+                items: self.task.r#loop.clone().map(Arc::new),
+            }
         })
     }
+
+    /// Whether a flaw is in a condition on the task's result.
+    fn is_about_result(&self, flaw: &Problem) -> bool {
+        let task = self.task;
+        let judging = task.changed_when.iter().chain(&task.failed_when);
+        judging.chain([&task.until, &task.loop_control.break_when]).any(|conditions| is_about(flaw, conditions))
+    }
+}
+
+/// Whether a flaw is in one of these conditions.
+fn is_about(flaw: &Problem, conditions: &[Expression]) -> bool {
+    conditions.iter().any(|condition| condition.place.is_same(&flaw.place))
 }
 
 /// Returns the failure of a task that cannot start.
@@ -359,11 +383,16 @@ fn failure_for(problem: &Problem) -> Failure {
 fn yes_or_no(keyword: &str, value: &Value) -> Result<bool, Failure> {
     boolean(value).ok_or_else(|| {
         let failure = Failure::new(Fault::Failed, format!("`{keyword}` must be yes or no, not {value}")).unjudged();
-        let text = text_of(value);
-        failure.registered_as(format!(
-            "Error processing keyword '{keyword}': The value '{text}' could not be converted to 'bool'."
-        ))
+        failure.registered_as(format!("Task failed: {}", not_converted(keyword, value, "bool")))
     })
+}
+
+/// Returns what playbooks find in `msg` if a keyword has a value of the wrong type.
+fn not_converted(keyword: &str, value: &Value, wanted: &str) -> String {
+    format!(
+        "Error processing keyword '{keyword}': The value '{}' could not be converted to '{wanted}'.",
+        text_of(value)
+    )
 }
 
 /// A task that is to run in the background.

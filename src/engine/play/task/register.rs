@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde_json::{Map, Value};
 
 use crate::engine::play::outcome::TaskResult;
+use crate::engine::play::reserved;
 use crate::engine::run::nodes::texts_of;
 use crate::engine::run::scope::HostScope;
 use crate::events::Fault;
@@ -99,6 +100,7 @@ impl PreparedTask<'_> {
     }
 
     fn set(&self, host: &str, name: &str, value: &Value) {
+        reserved::check(self.engine, name, &self.task.place);
         self.share(host, |host| {
             self.engine.store.set(host, name, value.clone());
             self.note_origin(host, name, None);
