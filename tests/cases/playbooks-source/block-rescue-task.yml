@@ -14,8 +14,9 @@ files:
       - when: inventory_hostname == 'h2'
         block: [fail: ]
         always: [debug: {msg: "{{ ansible_failed_task is defined }}"}]
-      - debug: {msg: "{{ ansible_current_hosts }} {{ ansible_failed_hosts }}"}
-    - hosts: h3
+    - hosts: h1,h3
       gather_facts: no
       tasks:
+      - {fail: , when: inventory_hostname == 'h1'}
+      - debug: {msg: "{{ ansible_current_hosts }} {{ ansible_failed_hosts }}"}
       - debug: {msg: "{{ hostvars.h1.ansible_failed_result.msg }} {{ ansible_failed_result is defined }}"}

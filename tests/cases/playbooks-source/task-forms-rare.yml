@@ -9,7 +9,7 @@ files:
       - action: {module: ansible.builtin.import_tasks, file: one.yml}
       - action: import_role name=r
       - {meta: end_host, when: "{{ rule }}"}
-      - debug: {msg: "{{ [ansible_pipelining, ansible_ssh_pipelining, ansible_shell_executable, ansible_module_compression] }}"}
+      - debug: {msg: "{{ [ansible_pipelining is boolean, ansible_ssh_pipelining is boolean, ansible_shell_executable, ansible_module_compression] }}"}
       - {debug: {msg: "{{ ansible_port | default('none') }}"}, port: 2222}
       - debug: {msg: "{{ hostvars.h1 | select('match', 'quorate_') | list }}"}
       - {command: "true", notify: outer}

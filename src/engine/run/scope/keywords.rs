@@ -47,7 +47,6 @@ impl HostScope<'_> {
             "ansible_timeout" | "ansible_ssh_timeout" => {
                 Some(options.connect_timeout.map_or(TIMEOUT, |limit| limit.as_secs()).into())
             }
-            "ansible_port" | "ansible_ssh_port" => self.of_keyword(|own| own.port.as_ref()),
             "ansible_pipelining" | "ansible_ssh_pipelining" => Some(false.into()),
             "ansible_shell_executable" => Some("/bin/sh".into()),
             "ansible_module_compression" => Some("ZIP_DEFLATED".into()),
