@@ -124,7 +124,9 @@ fn an_action_plugin_with_async_must_start_a_job_and_may_hide_its_result() {
     - {async_status: {jid: '{{ job.ansible_job_id }}'}, register: end, until: end.finished, delay: 0.1, retries: 200}
     - assert: {that: [idle is failed, \"end.stdout_lines == ['very-' ~ 2]\"]}
 ";
-    let files = [("action_plugins/idle.py", &*plugin("{}")), ("action_plugins/hiding.py", &hiding), ("pb.yml", play)];
+    let idle = plugin("{}");
+    let files =
+        [("action_plugins/idle.py", idle.as_str()), ("action_plugins/hiding.py", hiding.as_str()), ("pb.yml", play)];
     let all = verbose(&files);
     assert!(!all.contains("very-2"), "{all}");
 }

@@ -87,8 +87,10 @@ impl<'r> Reader<'r> {
             return Ok(files);
         }
         let (early, late) = vars_files::split(&play.vars_files);
-        self.skipped.extend(files.add_late(late, &self.run.options.vault));
         let before = BeforePlay::of(self.run, play, planned);
+        let scopes = before.scopes().map(|scope| HostScope { store: self.store, ..scope });
+        let of_hosts: Vec<_> = scopes.map(|scope| move |node: &Node| scope.render(node).ok()).collect();
+        self.skipped.extend(files.add_late(late, &of_hosts, &self.run.options.vault));
         for scope in before.scopes() {
             let vars = self.files_of_host(early, &HostScope { store: self.store, ..scope }, &mut files)?;
             files.known.insert(scope.host.to_owned(), vars);

@@ -1,13 +1,13 @@
 //! The variables from `vars_files:` of a play. A name of a file may depend on facts, as in `vars/{{ ansible_os_family }}.yml`: then all files that it can
 //! mean are read before the run, and each host gets the variables of its own one.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Component, Path, PathBuf};
 use std::sync::OnceLock;
 
 use serde_json::Value;
 
-use crate::inventory::{Node, NodeValue, Problem, Source, Vars, Vault, from_yaml, read_text};
+use crate::inventory::{Node, NodeValue, Problem, ScalarStyle, Source, Vars, Vault, from_yaml, read_text};
 use crate::playbook::{Templates, paths_of_vars_file};
 
 use super::nodes::texts_of;
@@ -60,13 +60,21 @@ fn depends_on_facts(node: &Node) -> bool {
 
 impl VarsFiles {
     /// Adds items that depend on facts, and reads all files that they can mean. Returns a warning for each item that can mean none.
-    pub(crate) fn add_late(&mut self, items: &[Node], vault: &Vault) -> Vec<Problem> {
+    ///
+    /// `of_hosts` render a template with the variables that each host has by now.
+    pub(crate) fn add_late(
+        &mut self,
+        items: &[Node],
+        of_hosts: &[impl Fn(&Node) -> Option<Value>],
+        vault: &Vault,
+    ) -> Vec<Problem> {
         let mut warnings = Vec::new();
         for item in items {
             let mut found = false;
             for choice in choices(item) {
-                let patterns = paths_of_vars_file(&with_wildcards(choice.as_str().unwrap_or_default()), choice);
-                let paths = patterns.iter().filter_map(|pattern| glob::glob(&pattern.to_string_lossy()).ok());
+                let patterns =
+                    patterns(choice, of_hosts).into_iter().flat_map(|name| paths_of_vars_file(&name, choice));
+                let paths = patterns.filter_map(|pattern| glob::glob(&pattern.to_string_lossy()).ok());
                 for path in paths.flatten().flatten().filter(|path| path.is_file()) {
                     self.candidates.entry(plain(&path)).or_insert_with(|| read_vars(&path, choice, vault));
                     found = true;
@@ -173,14 +181,34 @@ fn plain(path: &Path) -> PathBuf {
     path.components().filter(|part| *part != Component::CurDir).collect()
 }
 
-/// Returns a pattern that fits everything that the templates in a path can give.
-fn with_wildcards(text: &str) -> String {
+/// Returns the patterns for all that a name can mean. A wildcard fits no `/`, so templates that need no facts, such as `playbook_dir`, are rendered too.
+fn patterns(name: &Node, of_hosts: &[impl Fn(&Node) -> Option<Value>]) -> BTreeSet<String> {
+    let text = name.as_str().unwrap_or_default();
+    let mut patterns = BTreeSet::from([with_wildcards(text, |_| None)]);
+    for render in of_hosts {
+        patterns.insert(with_wildcards(text, |expression| {
+            let template = NodeValue::String(format!("{{{{{expression}}}}}"), ScalarStyle::Quoted);
+            let part = Some(Node::new(&name.place, template)).filter(|part| !depends_on_facts(part))?;
+            render(&part)?.as_str().map(str::to_owned)
+        }));
+    }
+    patterns
+}
+
+/// Returns a pattern that fits a path, with a wildcard for each expression whose value is not `known`.
+fn with_wildcards(text: &str, known: impl Fn(&str) -> Option<String>) -> String {
     let mut pattern = String::new();
     let mut rest = text;
     while let Some((before, behind)) = rest.split_once("{{") {
         pattern.push_str(&glob::Pattern::escape(before));
-        pattern.push('*');
-        rest = behind.split_once("}}").map_or("", |(_, rest)| rest);
+        let (expression, after) = behind.split_once("}}").unwrap_or((behind, ""));
+        match known(expression) {
+            Some(value) => pattern.push_str(&glob::Pattern::escape(&value)),
+            // Two stars would mean folders.
+            None if pattern.ends_with('*') => {}
+            None => pattern.push('*'),
+        }
+        rest = after;
     }
     pattern + &glob::Pattern::escape(rest)
 }
@@ -191,7 +219,7 @@ mod tests {
 
     #[test]
     fn a_template_in_a_path_can_give_anything() {
-        assert_eq!(with_wildcards("vars/{{ ansible_os_family | lower }}-{{ x }}.yml"), "vars/*-*.yml");
-        assert_eq!(with_wildcards("a[1].yml"), "a[[]1[]].yml");
+        assert_eq!(with_wildcards("vars/{{ ansible_os_family | lower }}-{{ x }}{{ y }}.yml", |_| None), "vars/*-*.yml");
+        assert_eq!(with_wildcards("a[1].yml", |_| None), "a[[]1[]].yml");
     }
 }
