@@ -57,10 +57,12 @@ impl Templates {
     #[doc(hidden)]
     #[must_use]
     pub fn looks_outside(text: &str, bare: bool) -> bool {
-        let cut = tokens(text, bare);
-        let asks_the_time =
-            cut.iter().any(|token| token.kind == Kind::Name && matches!(token.text, "now" | "strftime"));
-        asks_the_time || plugins::looks_outside(&cut)
+        *reading::read(text, bare).looks_outside.get_or_init(|| {
+            let cut = tokens(text, bare);
+            let asks_the_time =
+                cut.iter().any(|token| token.kind == Kind::Name && matches!(token.text, "now" | "strftime"));
+            asks_the_time || plugins::looks_outside(&cut)
+        })
     }
 }
 

@@ -101,6 +101,8 @@ pub(super) struct Reading {
     names_used: OnceLock<Names>,
     /// Whether nothing is wrong with it, as part of a playbook and of a template file.
     pub(super) is_sound: [OnceLock<()>; 2],
+    /// Whether it depends on more than its variables.
+    pub(super) looks_outside: OnceLock<bool>,
 }
 
 /// The names in a text, for the checks before a run.
@@ -150,6 +152,7 @@ impl Reading {
             forms: Default::default(),
             names_used: OnceLock::new(),
             is_sound: Default::default(),
+            looks_outside: OnceLock::new(),
         }
     }
 
