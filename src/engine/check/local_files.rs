@@ -23,6 +23,9 @@ use super::set_by_tasks::SetByTasks;
 use super::sites::Site;
 use super::trial::{Trial, looks_outside};
 
+/// Arguments that name no local file. Their templates are only rendered for a strict check, or if they have a line break, which no path may have.
+const OF_THE_HOST: [&str; 3] = ["content", "dest", "path"];
+
 /// Finds problems with local files that tasks name, before any host is contacted. Templates are rendered as far as the operator's input allows.
 pub(super) fn problems(rule: &Rule<'_>) -> Findings {
     let mut found = Findings::default();
@@ -103,7 +106,9 @@ impl TaskFiles<'_> {
     }
 
     fn arguments(&self, scope: &Watched<'_>) -> Node {
-        let mut args = filled(self.run, written(self.site.task, self.row), scope);
+        let is_strict = self.site.is_strict || self.run.options.strict;
+        let mut args =
+            filled(self.run, written(self.site.task, self.row), scope, if is_strict { &[] } else { &OF_THE_HOST });
         as_numbers_were_written(&mut args, self.row, scope, self.late);
         role_files::in_written(self.row, self.origin(), &mut args);
         args
@@ -209,14 +214,17 @@ impl Scope for Watched<'_> {
     }
 }
 
-/// Returns the arguments with their templates rendered where possible. An argument that turns out to be `omit` is left out.
-fn filled(run: &Run, mut args: Node, scope: &Watched<'_>) -> Node {
+/// Returns the arguments with their templates rendered where possible, except the `spared` ones. An argument that turns out to be `omit` is left out.
+fn filled(run: &Run, mut args: Node, scope: &Watched<'_>, spared: &[&str]) -> Node {
     let NodeValue::Mapping(entries) = &mut args.value else { return args };
     entries.retain_mut(|entry| {
         if let NodeValue::Sequence(items) = &mut entry.value.value {
-            items.iter_mut().for_each(|item| *item = filled(run, item.clone(), scope));
+            items.iter_mut().for_each(|item| *item = filled(run, item.clone(), scope, &[]));
         }
         let Some(text) = entry.value.as_str().filter(|text| is_template(text)) else { return true };
+        if spared.contains(&entry.key.as_str()) && !text.contains('\n') {
+            return true;
+        }
         // Facts are known only during the run, so a `default` for a missing one says nothing yet.
         if !Templates::names_in(text, false).facts.is_empty() || (!scope.may_look_up && looks_outside(&entry.value)) {
             return true;
@@ -255,6 +263,9 @@ fn number_behind(node: &Node, scope: &dyn Scope, late: &SetByTasks) -> Option<No
     // The greatest depth of a template.
     for _ in 0..40 {
         let name = node.as_str()?.trim().strip_prefix("{{")?.strip_suffix("}}")?.trim();
+        if name.contains(' ') {
+            return None;
+        }
         let Some(Variable::Source(behind)) = scope.get(name).filter(|_| !late.contains(name)) else { return None };
         if matches!(behind.value, NodeValue::Int(..) | NodeValue::Float(..)) {
             return Some(behind);

@@ -3,6 +3,8 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
 
+use indexmap::IndexMap;
+
 use crate::engine::run::nodes::{innermost, texts_of};
 use crate::engine::run::prepared::Run;
 use crate::engine::run::scope::keywords::synonym;
@@ -327,12 +329,18 @@ impl<'w> Walk<'w> {
                 continue;
             }
             let of_play: BTreeSet<&str> = before.play.directives.vars.iter().map(|entry| entry.key.as_str()).collect();
+            // Only the first use of a name is followed.
+            let mut used: IndexMap<&String, &Use> = IndexMap::new();
+            for Named { names, one, .. } in here.iter().copied().copied() {
+                let is_open = |name: &&String| !one.guarded.contains(name) && is_the_plays(one, name, &of_play);
+                for name in names.undeclared.iter().filter(is_open) {
+                    used.entry(name).or_insert(one);
+                }
+            }
             for scope in before.scopes().take(hosts) {
                 let mut done = HashSet::new();
-                for Named { names, one, .. } in here.iter().copied().copied() {
-                    for name in names.undeclared.iter().filter(|name| is_the_plays(one, name, &of_play)) {
-                        self.variable(name, &scope, one, &mut Vec::new(), &mut done);
-                    }
+                for (name, one) in &used {
+                    self.variable(name, &scope, one, &mut Vec::new(), &mut done);
                 }
             }
         }
