@@ -26,8 +26,14 @@ use rustix::rand::GetRandomFlags;
 use super::{Become, BecomeCommand, BecomeMethod, Fence};
 use crate::transport::{Prompt, RESIDENT_AGE};
 
-/// The search path for our commands unless the task's environment sets one: root's default on Debian and Red Hat.
+/// The search path for quorate's own commands unless the task's environment sets one: root's default on Debian and Red Hat.
 const SEARCH_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+/// The folders that quorate's own commands also search if the task sets a `PATH`, as Ansible's modules do.
+const SYSTEM_TOOLS: &str = "/usr/local/sbin:/usr/sbin:/sbin";
+
+/// The variable in which one of quorate's own scripts finds the `PATH` of an operator's commands. Only scripts that name it get it.
+const OPERATORS_PATH: &str = "QUORATE_PATH";
 
 /// The loader. One line without single quotes or backslash-quote pairs, so that sh, csh and fish read it alike.
 /// A shell begins with a space, a tab and a line feed in `IFS`, so the line feed costs no process.
@@ -133,12 +139,16 @@ impl Inherited {
     pub(super) fn get() -> Option<&'static Self> {
         static PATHS: LazyLock<Option<Inherited>> = LazyLock::new(|| {
             let own = std::env::var("PATH").ok().filter(|path| !path.is_empty())?;
-            let lacking = SEARCH_PATH.split(':').filter(|folder| !own.split(':').any(|known| known == *folder));
-            let completed = std::iter::once(own.as_str()).chain(lacking).collect::<Vec<_>>().join(":");
-            Some(Inherited { own, completed })
+            Some(Inherited { completed: completed(&own, SEARCH_PATH), own })
         });
         PATHS.as_ref()
     }
+}
+
+/// Returns a search path, followed by those folders of another one that it lacks.
+fn completed(path: &str, more: &str) -> String {
+    let lacking = more.split(':').filter(|folder| !path.split(':').any(|known| known == *folder));
+    std::iter::once(path).chain(lacking).collect::<Vec<_>>().join(":")
 }
 
 /// A program to run, with its environment, folder, deadline and fence.
@@ -196,7 +206,9 @@ impl Program<'_> {
 
     /// The command for the login shell and the text that follows on standard input.
     pub(super) fn framed(&self, r#become: Option<Acting<'_>>, nonce: &str) -> Framed {
-        framed(r#become, self.search_path(), &self.text(nonce), nonce, Input::Unchecked)
+        let needs_login = self.keeps_login_path() || self.asks_for_path();
+        let search_path = self.given_path().or((!needs_login).then_some(SEARCH_PATH));
+        framed(r#become, search_path, &self.text(nonce), nonce, Input::Unchecked)
     }
 
     /// The two pieces of an operator's command that runs alone. A shell prints its end as a resident loader does, since a child may keep the channel open.
@@ -206,7 +218,7 @@ impl Program<'_> {
             r#"exec 3>&2 2>/dev/null; trap : HUP INT QUIT TERM; (exec "$@") 2>&3 3>&-; set -- $?; {end} >&3; {end}; exit "$1""#
         );
         let first = format!("{CAN_RUN} && set -- /bin/sh -c {} quorate \"$@\"\n", quote(&watch));
-        framed(r#become, self.search_path(), &self.limited(nonce, &quoted(&self.argv), &first), nonce, Input::Checked)
+        framed(r#become, self.given_path(), &self.limited(nonce, &quoted(&self.argv), &first), nonce, Input::Checked)
     }
 
     /// The text for a resident loader, which has the program's input in it. `kept` are the scripts that the loader has already; a new one is added.
@@ -257,19 +269,44 @@ impl Program<'_> {
         Some((first, format!("\"${name}\"")))
     }
 
-    fn search_path(&self) -> &str {
-        self.environment.iter().rev().find(|(name, _)| name == "PATH").map_or(SEARCH_PATH, |(_, value)| value)
+    /// Returns the `PATH` that the task sets.
+    fn given_path(&self) -> Option<&str> {
+        self.environment.iter().rev().find(|(name, _)| name == "PATH").map(|(_, value)| value.as_str())
+    }
+
+    /// Whether the program has the `PATH` of the login, or the one that sudo or su makes of it.
+    fn keeps_login_path(&self) -> bool {
+        self.is_operators && self.script.is_none()
+    }
+
+    fn asks_for_path(&self) -> bool {
+        self.script.is_some_and(|script| script.contains(OPERATORS_PATH))
+    }
+
+    /// Returns the lines that set the locale and the search paths.
+    fn paths(&self) -> String {
+        let own = self.inherited.map(|paths| paths.own.as_str());
+        if self.keeps_login_path() {
+            return own.map_or_else(|| "LC_ALL=C; export LC_ALL\n".to_owned(), |path| exported("PATH", path));
+        }
+        let mut text = String::new();
+        if self.asks_for_path() {
+            let path = self.given_path().or(own).map_or_else(|| "$PATH".to_owned(), quote);
+            text = format!("{OPERATORS_PATH}={path}; export {OPERATORS_PATH}\n");
+        }
+        let path = self.inherited.map_or(SEARCH_PATH, |paths| &paths.completed);
+        format!("{text}LC_ALL=C; export LC_ALL; {}", exported("PATH", path))
     }
 
     /// What the program finds when it starts.
     fn surroundings(&self, nonce: &str) -> String {
-        let (locale, search_path) = match self.inherited {
-            Some(paths) if self.is_operators && self.script.is_none() => ("", paths.own.as_str()),
-            paths => ("LC_ALL=C; export LC_ALL; ", paths.map_or(SEARCH_PATH, |paths| &paths.completed)),
-        };
-        let mut text = format!("{locale}PATH={}; export PATH\n{}", quote(search_path), marked(self.mark));
+        let mut text = self.paths() + &marked(self.mark);
         for (name, value) in self.environment {
-            text.push_str(&format!("{name}={}; export {name}\n", quote(value)));
+            if name == "PATH" && !self.keeps_login_path() {
+                text.push_str(&exported(name, &completed(value, SYSTEM_TOOLS)));
+            } else {
+                text.push_str(&exported(name, value));
+            }
         }
         if let Some((lock, run)) = self.fence {
             let test = Fence::test(&quote(lock), &quote(run));
@@ -299,6 +336,11 @@ impl Program<'_> {
     }
 }
 
+/// Returns the line that sets a variable for a command.
+fn exported(name: &str, value: &str) -> String {
+    format!("{name}={}; export {name}\n", quote(value))
+}
+
 /// Returns the line that gives the mark to a command, with the command's process ID.
 fn marked(mark: Option<&str>) -> String {
     mark.map(|mark| format!("QUORATE_TASK={mark}:$$; export QUORATE_TASK\n")).unwrap_or_default()
@@ -319,7 +361,7 @@ pub(super) fn resident(r#become: Option<Acting<'_>>, nonce: &str) -> Framed {
         "s={}\ncommand -v timeout >/dev/null 2>&1 && exec timeout -k {HOST_KILL_AFTER_S} {LOADER_LIMIT_S} /bin/sh -c \"quorate_limit=1; $s\" quorate\neval \"$s\"\n",
         quote(LOOP)
     );
-    framed(r#become, SEARCH_PATH, &text, nonce, Input::Checked)
+    framed(r#become, None, &text, nonce, Input::Checked)
 }
 
 /// A Python to start.
@@ -332,19 +374,18 @@ pub(super) struct Interpreter<'a> {
     pub(super) mark: Option<&'a str>,
 }
 
-/// A Python that runs this program, for the login shell. It sees the locale of the login, as under Ansible.
+/// A Python that runs this program, for the login shell. It sees the locale and the `PATH` of the login, as under Ansible.
 pub(super) fn python(r#become: Option<Acting<'_>>, python: &Interpreter<'_>, program: &str, nonce: &str) -> Framed {
-    let (locale, search_path) = python.inherited.map_or(("unset LC_ALL; ", SEARCH_PATH), |paths| ("", &paths.own));
+    let first = python.inherited.map_or_else(|| "unset LC_ALL\n".to_owned(), |paths| exported("PATH", &paths.own));
     // `timeout` gives it a process group of its own.
     let group = python.mark.map(|_| format!("timeout {LOADER_LIMIT_S} ")).unwrap_or_default();
     let text = format!(
-        "{locale}PATH={}; export PATH\n{}set -- {}\ncommand -v \"$1\" >/dev/null || set -- $1\nexec {group}\"$@\" -u -c {}\n",
-        quote(search_path),
+        "{first}{}set -- {}\ncommand -v \"$1\" >/dev/null || set -- $1\nexec {group}\"$@\" -u -c {}\n",
         marked(python.mark),
         quote(python.name),
         quote(program)
     );
-    framed(r#become, SEARCH_PATH, &text, nonce, Input::Checked)
+    framed(r#become, None, &text, nonce, Input::Checked)
 }
 
 /// Whether a loader under sudo looks whether its input is logged. That costs three processes, so quorate's own single commands do without.
@@ -354,7 +395,8 @@ enum Input {
     Unchecked,
 }
 
-fn framed(r#become: Option<Acting<'_>>, search_path: &str, text: &str, nonce: &str, input: Input) -> Framed {
+/// Returns the two pieces of a command. Without a `search_path`, sudo and su get the `PATH` of the login.
+fn framed(r#become: Option<Acting<'_>>, search_path: Option<&str>, text: &str, nonce: &str, input: Input) -> Framed {
     let script = match (r#become, input) {
         (Some(_), Input::Checked) => format!(
             r#"case $(readlink /proc/self/fd/0 2>/dev/null) in "$2"|"") ;; *) echo {INPUT_IS_LOGGED} >&2 ;; esac; {LOADER}"#
@@ -365,11 +407,7 @@ fn framed(r#become: Option<Acting<'_>>, search_path: &str, text: &str, nonce: &s
         None => format!("exec {} {nonce}", loader(&script)),
         Some(acting) if !acting.by.is_usual() => acting.own_command(&script, search_path, nonce, input),
         Some(Acting { to, .. }) => {
-            let first = match input {
-                Input::Checked => format!("/bin/sh -c {} quorate ", quote(&format!(r#"exec "$@" "{THE_INPUT}""#))),
-                Input::Unchecked => String::new(),
-            };
-            format!("exec {first}{} {} {nonce}", sudo(to, search_path, nonce), loader(&script))
+            format!("exec {} {} {nonce}", sudo(to, search_path, nonce, input), loader(&script))
         }
     };
     let prompt = r#become.map(|acting| Prompt {
@@ -401,7 +439,7 @@ impl Acting<'_> {
     }
 
     /// Returns the command line for su, or for a sudo with the operator's own program or options.
-    fn own_command(self, script: &str, search_path: &str, nonce: &str, input: Input) -> String {
+    fn own_command(self, script: &str, search_path: Option<&str>, nonce: &str, input: Input) -> String {
         let Self { to, by } = self;
         let folder = by.folder.as_deref().map(|folder| format!("cd {} && ", quote(folder))).unwrap_or_default();
         let exe = by.exe.as_deref().unwrap_or(by.method.name()).replace('\n', " ");
@@ -420,7 +458,10 @@ impl Acting<'_> {
         };
         let locale = if by.prompts.is_empty() { "LC_ALL=C " } else { "" };
         let call = quote(&format!("{folder}{exe} {call}"));
-        format!("exec /usr/bin/env {locale}PATH={} /bin/sh -c {call} quorate {arguments} {nonce}", quote(search_path))
+        // The operator's program may be anywhere in the `PATH` of the login.
+        let path = search_path.filter(|path| *path != SEARCH_PATH);
+        let path = path.map(|path| format!("PATH={} ", quote(path))).unwrap_or_default();
+        format!("exec /usr/bin/env {locale}{path}/bin/sh -c {call} quorate {arguments} {nonce}")
     }
 
     /// Returns the operator's options of sudo. There is no terminal, so sudo must read the password from its input, and must not ask if there is none.
@@ -466,13 +507,25 @@ fn with_braces(script: &str) -> String {
 }
 
 /// `sudo -n` without a password. With one, `-k` makes sure that sudo asks for it.
-fn sudo(r#become: &Become, search_path: &str, nonce: &str) -> String {
+fn sudo(r#become: &Become, search_path: Option<&str>, nonce: &str, input: Input) -> String {
     let options = if r#become.password.is_some() {
         format!("-k -S -H -p {}", quote(&question(nonce)))
     } else {
         "-n -H".to_owned()
     };
-    format!("/usr/bin/env LC_ALL=C PATH={} sudo {options} -u {} --", quote(search_path), quote(&r#become.user))
+    let call = format!("sudo {options} -u {} --", quote(&r#become.user));
+    let last = if input == Input::Checked { format!(r#" "{THE_INPUT}""#) } else { String::new() };
+    let Some(path) = search_path else {
+        // It is still the system's sudo that runs. `env` would look for it in the `PATH` that it passes on.
+        let folders = SEARCH_PATH.replace(':', " ");
+        let find = format!(r#"for d in {folders}; do [ -x "$d/sudo" ] && break; done; LC_ALL=C; export LC_ALL"#);
+        return format!("/bin/sh -c {} quorate {call}", quote(&format!(r#"{find}; exec "$d/$@"{last}"#)));
+    };
+    let first = match input {
+        Input::Checked => format!("/bin/sh -c {} quorate ", quote(&format!(r#"exec "$@"{last}"#))),
+        Input::Unchecked => String::new(),
+    };
+    format!("{first}/usr/bin/env LC_ALL=C PATH={} {call}", quote(path))
 }
 
 /// sudo's question for the password, which cannot be predicted.

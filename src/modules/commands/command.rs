@@ -64,7 +64,7 @@ pub const ROW: Row = Row {
     module: Some(&Command),
     ..Row::new(
         "command",
-        "runs a program on the host, without a shell; LC_ALL is C and PATH is the system's own folders unless `environment:` sets them; the program is stopped after 24 hours",
+        "runs a program on the host, without a shell; on other hosts, LC_ALL is C unless `environment:` sets it; the program is stopped after 24 hours",
     )
 };
 

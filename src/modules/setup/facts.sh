@@ -194,6 +194,7 @@ read -r range 2>/dev/null </proc/self/maps
 begin bits
 case ${range%%-*} in ?????????*) echo 64 ;; *) getconf LONG_BIT </dev/null 2>/dev/null ;; esac
 section clock date '+%Y %m %d %A %w %W %H %M %S %s %Z %z %N'
+# QUORATE_PATH is among the variables, and has the PATH of an operator's commands.
 section environment cat /proc/self/environ
 if wants python; then
     for name in /usr/bin/python3 python3 /usr/libexec/platform-python python python2; do

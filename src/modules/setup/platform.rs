@@ -157,7 +157,10 @@ pub(super) fn environment(host: &HostTexts) -> Facts {
     let pair = |text: std::borrow::Cow<'_, str>| {
         text.split_once('=').map(|(name, value)| (name.to_owned(), Value::from(value)))
     };
-    let env: Map<String, Value> = variables.filter_map(pair).collect();
+    let mut env: Map<String, Value> = variables.filter_map(pair).collect();
+    if let Some(path) = env.shift_remove("QUORATE_PATH") {
+        env.insert("PATH".to_owned(), path);
+    }
     Facts::from_iter([("env".to_owned(), Value::Object(env))])
 }
 
@@ -313,5 +316,11 @@ mod tests {
     fn variables_may_hold_line_feeds() {
         let facts = environment(&HostTexts::made(&[], &[("environment", "HOME=/root\0A=b\nc=d\0")]));
         assert_eq!(facts["env"], json!({"HOME": "/root", "A": "b\nc=d"}));
+    }
+
+    #[test]
+    fn the_path_is_that_of_an_operators_commands() {
+        let facts = environment(&HostTexts::made(&[], &[("environment", "PATH=/sbin\0QUORATE_PATH=/own\0")]));
+        assert_eq!(facts["env"], json!({"PATH": "/own"}));
     }
 }

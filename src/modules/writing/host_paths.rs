@@ -22,6 +22,7 @@ const VALUES: &str = r#"
 for name; do
     case $name in
     "~") value=$HOME ;;
+    PATH) value=$QUORATE_PATH ;;
     "~"*) value=$(getent passwd "${name#?}" | cut -d: -f6); [ -n "$value" ] || { printf '!\0'; continue; } ;;
     *) eval "[ \"\${$name+set}\" ]" || { printf '!\0'; continue; }; eval "value=\$$name" ;;
     esac

@@ -43,7 +43,7 @@ pub struct RunOptions {
     /// How many bytes of standard output are kept.
     pub cap: Option<usize>,
     /// Whether it is an operator's command, which may leave something behind that keeps printing. That belongs to its output until it is quiet for a second, and
-    /// never to that of later commands.
+    /// never to that of later commands. Unless it is one of quorate's own scripts, it has the `PATH` of the login.
     pub alone: bool,
 }
 

@@ -36,7 +36,7 @@ count=0
 for name; do
     [ $((count += 1)) -le 300 ] || break
     case $name in '~/'* | '$HOME/'* | '${HOME}/'*) name=$HOME/${name#*/} ;; esac
-    [ -f "$name" ] || name=$(command -v -- "$name") || continue
+    [ -f "$name" ] || name=$(PATH=$QUORATE_PATH:$PATH; command -v -- "$name") || continue
     case $name in /bin/* | /sbin/* | /usr/bin/* | /usr/sbin/* | /lib/* | /usr/lib/* | /etc/init.d/* | /proc/* | /sys/*) continue ;; esac
     [ ! -f "$name" ] || ! head -c 1024 -- "$name" | grep -qI . || { head -c 65536 -- "$name"; echo; }
 done 2>/dev/null

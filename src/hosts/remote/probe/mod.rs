@@ -115,7 +115,8 @@ impl Probe {
         self.host.perform(Job::new(&act, argv).with(&options)).await
     }
 
-    /// Runs a POSIX sh text from quorate's own source, with `args` as `$1`, `$2`, …; messages call it `name`.
+    /// Runs a POSIX sh text from quorate's own source, with `args` as `$1`, `$2`, …; messages call it `name`. Its `PATH` has the
+    /// system's folders; `$QUORATE_PATH` is that of an operator's commands.
     ///
     /// # Errors
     /// As for [`Probe::run`].

@@ -167,3 +167,22 @@ async fn a_scripted_host_gets_the_command_and_its_answer_is_read() {
         (3, br#"["it's", "a\nb", ""]"#.as_slice(), b"words".as_slice())
     );
 }
+
+#[tokio::test]
+async fn only_an_operators_command_has_the_path_of_the_login() {
+    let (_, probe) = login("/bin/sh", "PATH=/own/tools:/usr/bin:/bin; export PATH");
+    let options = crate::remote::RunOptions { alone: true, ..Default::default() };
+    let ran = probe.run_with(&["printenv", "PATH"], options).await.unwrap();
+    assert_eq!(ran.stdout, b"/own/tools:/usr/bin:/bin\n");
+    let ran = probe.script("print the paths", r#"echo "${PATH%%:*} $QUORATE_PATH""#, &[], None).await.unwrap();
+    assert_eq!(ran.stdout, b"/usr/local/sbin /own/tools:/usr/bin:/bin\n");
+}
+
+#[tokio::test]
+async fn own_commands_find_the_tools_of_the_system_with_any_path_of_the_task() {
+    let host = Bench::new().host().with_environment(vec![("PATH".to_owned(), "/usr/bin:/sbin".to_owned())]);
+    let probe = Probe::new(host);
+    assert_eq!(probe.run(&["printenv", "PATH"]).await.unwrap().stdout, b"/usr/bin:/sbin:/usr/local/sbin:/usr/sbin\n");
+    let options = crate::remote::RunOptions { alone: true, ..Default::default() };
+    assert_eq!(probe.run_with(&["printenv", "PATH"], options).await.unwrap().stdout, b"/usr/bin:/sbin\n");
+}

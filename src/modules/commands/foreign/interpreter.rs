@@ -20,7 +20,7 @@ const DISCOVERED: &str = "discovered_interpreter_python";
 /// Prints the path of the first Python in `$@` that Ansible's modules can run with. A name with arguments is printed as it is. Ends with 2 if a program
 /// exists but is not such a Python.
 const FIND: &str = r#"
-code=1 test='import sys; sys.exit(sys.version_info < (3, 8))'
+PATH=$QUORATE_PATH:$PATH code=1 test='import sys; sys.exit(sys.version_info < (3, 8))'
 for name; do
     if path=$(command -v "$name") && [ -x "$path" ]; then
         "$path" -c "$test" </dev/null >/dev/null 2>&1 || { code=2; continue; }

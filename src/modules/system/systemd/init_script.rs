@@ -115,9 +115,9 @@ async fn order(call: &Call<'_>, name: &str, verb: &str) -> Result<(), Failure> {
     let more = shlex::split(call.text("arguments").unwrap_or_default());
     let more = more.ok_or_else(|| Failure::new(Fault::Failed, "service: unclosed quote in `arguments`"))?;
     let act = format!("service {name} {verb}");
-    let argv: Vec<&str> =
-        ["/bin/sh", "-c", SERVICE, &act, name, verb].into_iter().chain(more.iter().map(String::as_str)).collect();
+    let args: Vec<&str> = [name, verb].into_iter().chain(more.iter().map(String::as_str)).collect();
     // The daemon stays behind, and may keep the script's output open.
-    let ran = change.run(&argv, RunOptions { deadline: Some(LONGEST), alone: true, ..RunOptions::default() }).await?;
+    let options = RunOptions { deadline: Some(LONGEST), alone: true, ..RunOptions::default() };
+    let ran = change.script_with(&act, SERVICE, &args, options).await?;
     if ran.success() { Ok(()) } else { Err(Failure::on(Fault::Failed, call.host, format!("{act}: {}", ran.words()))) }
 }
