@@ -103,16 +103,18 @@ async fn run(call: &Call<'_>) -> Result<Outcome, Failure> {
     }
     let plain: Vec<&str> = names.iter().map(|name| Spec::parse(name).name).filter(|name| *name != "*").collect();
     let mut host = Packages::ask(call, &plain).await?;
-    let updated = lists::update(call, &host).await?;
-    if updated.is_some() {
-        host = Packages::ask(call, &plain).await?;
+    let mut updated = false;
+    if let Some(was_due) = lists::update(call, &host).await? {
+        let before = std::mem::replace(&mut host, Packages::ask(call, &plain).await?);
+        // The time of the lists stays the same if no server had anything new, unless the host keeps a stamp of each update.
+        updated = was_due && (call.change.is_none() || host.stamp != before.stamp);
     }
     let mut times = Map::new();
-    times.insert("cache_updated".to_owned(), Value::from(updated == Some(true)));
+    times.insert("cache_updated".to_owned(), Value::from(updated));
     times.insert("cache_update_time".to_owned(), Value::from(host.updated));
     // As in Ansible, `autoremove` and `autoclean` do nothing in a task that also updates the lists.
     if nothing_else && lists::is_wanted(call) {
-        return Ok(Outcome { changed: updated == Some(true), result: times, ..Outcome::default() });
+        return Ok(Outcome { changed: updated, result: times, ..Outcome::default() });
     }
     if let Some(mode) = upgrade {
         return upgrade_all(call, &host, mode).await;

@@ -26,8 +26,8 @@ fn number(call: &Call<'_>, name: &str) -> i64 {
     call.args.get(name).and_then(Value::as_i64).unwrap_or(0)
 }
 
-/// Updates the lists if the task asks for it and they are too old, or if they are missing. Returns nothing if they were left alone, else whether they
-/// are (in a check run: would be) newer.
+/// Updates the lists if the task asks for it and they are too old, or if they are missing. Returns nothing if they were left alone, else whether the
+/// task has asked for the update.
 pub(super) async fn update(call: &Call<'_>, host: &Packages) -> Result<Option<bool>, Failure> {
     // Both times are whole seconds, so lists without a time to live are always due, even within the second of the last update.
     let valid = number(call, "cache_valid_time");

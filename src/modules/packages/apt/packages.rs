@@ -15,8 +15,8 @@ export LC_ALL=C
 release=$1
 shift
 lists=/var/lib/apt/lists
-updated=$(stat -c %Y /var/lib/apt/periodic/update-success-stamp 2>/dev/null || stat -c %Y "$lists" 2>/dev/null)
-printf 'updated\t%s\nnow\t%s\n' "${updated:-0}" "$(date +%s)"
+updated=$(stat -c '%Y %y' /var/lib/apt/periodic/update-success-stamp 2>/dev/null || stat -c '%Y %y' "$lists" 2>/dev/null)
+printf 'updated\t%s\nstamp\t%s\nnow\t%s\n' "${updated%% *}" "$updated" "$(date +%s)"
 [ ! -d "$lists" ] || printf 'lists\n'
 ! command -v aptitude >/dev/null || printf 'aptitude\n'
 [ $# -gt 0 ] || exit 0
@@ -59,6 +59,8 @@ const CAP: usize = 32 * 1024 * 1024;
 pub(super) struct Packages {
     /// When the package lists were updated, in seconds since 1970; 0 if unknown.
     pub(super) updated: i64,
+    /// That time as a text, with the fraction of its second.
+    pub(super) stamp: String,
     /// The host's clock, in seconds since 1970.
     pub(super) now: i64,
     /// Whether the folder for package lists exists.
@@ -106,6 +108,7 @@ impl Packages {
         for line in lines.by_ref() {
             match line.split('\t').collect::<Vec<_>>().as_slice() {
                 ["updated", time] => found.updated = time.parse().unwrap_or(0),
+                ["stamp", time] => found.stamp = own(time),
                 ["now", time] => found.now = time.parse().unwrap_or(0),
                 ["lists"] => found.lists = true,
                 ["aptitude"] => found.aptitude = true,

@@ -79,3 +79,16 @@ async fn an_update_that_the_task_has_not_asked_for_says_why() {
         assert_eq!(format!("{:?}", bench.said.lock().unwrap()).contains(why), says);
     }
 }
+
+#[tokio::test]
+async fn an_update_is_a_change_only_if_the_lists_have_a_new_time() {
+    let bench = bench();
+    bench.program("stat", "#!/bin/sh\ncat \"${0%/*}/../time\"\n");
+    bench.file("time", "7 00:00:07.1");
+    let same = bench.ok(&ROW, "{update_cache: yes}").await;
+    assert!(!same.changed && same.result["cache_updated"] == false && bench.read("calls").contains("update"));
+    bench.program("apt-get", "#!/bin/sh\necho 7 00:00:07.2 >\"${0%/*}/../time\"\n");
+    let newer = bench.ok(&ROW, "{update_cache: yes}").await;
+    assert!(newer.changed && newer.result["cache_updated"] == true && newer.result["cache_update_time"] == 7);
+    assert!(bench.checking(true).ok(&ROW, "{update_cache: yes}").await.changed);
+}
