@@ -22,7 +22,7 @@ use quorate_record::events;
 
 use contract::call::refused;
 #[doc(hidden)]
-pub use contract::call::{BECOME_REFUSED, NOT_ASKED, OwnTask, UNJUDGED};
+pub use contract::call::{BECOME_REFUSED, NOT_ASKED, OwnTask, PathKind, UNJUDGED};
 pub use contract::call::{Call, Failure, Fleet, Module, Outcome, Script, Stops};
 pub use contract::kept::Kept;
 pub use contract::row::{Argument, CheckMode, NamedBy, NeedsTurn, RoleFile, Row, Shape};

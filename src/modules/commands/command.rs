@@ -12,7 +12,7 @@ use crate::transport::BoxFuture;
 use crate::writing::attributes::remote_path;
 use crate::writing::host_paths::expanded;
 use crate::writing::results::Warnings;
-use crate::{Call, Failure, Module, Outcome, Script};
+use crate::{Call, Failure, Module, Outcome, PathKind, Script};
 
 /// The `key=value` words of free-form text that are arguments.
 pub(crate) const WORDS: &[&str] =
@@ -88,6 +88,11 @@ impl Module for Command {
             }
             warnings.attach(perform(call, shown, What::Program(argv)).await)
         })
+    }
+
+    /// The command enters its folder before it looks for a file.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        matches!(argument, "creates" | "removes").then_some(PathKind::InChdir)
     }
 }
 

@@ -19,7 +19,7 @@ use crate::contract::row::{Argument, Retry, Row, Shape, joined};
 use crate::files::copy::BACKUP;
 use crate::writing::attributes::{FILE, Sort, Wanted, check_written, describe, needed_path, remote_path, settle};
 use crate::writing::deliver::{Content, Delivery, LocalFile, deliver, failed};
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 use checksum::Checksum;
 
 mod checksum;
@@ -98,6 +98,11 @@ impl Module for GetUrl {
                 }
             }
         })
+    }
+
+    /// The files for TLS are on the control machine.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        matches!(argument, "client_cert" | "client_key").then_some(PathKind::Elsewhere)
     }
 }
 

@@ -15,7 +15,7 @@ use crate::inventory::{Node, Problem};
 use crate::remote::RunOptions;
 use crate::transport::BoxFuture;
 use crate::writing::attributes::{check_written, remote_path};
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 
 /// The table row of `git`.
 pub const ROW: Row = Row {
@@ -115,6 +115,11 @@ impl Module for Git {
             let diff = (call.diff && before != after).then_some(Diff { path, before, after });
             Ok(Outcome { changed, result, diff: diff.into_iter().collect(), ..Outcome::default() })
         })
+    }
+
+    /// git may be in the `PATH`.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        (argument == "executable").then_some(PathKind::MayStayRelative)
     }
 }
 

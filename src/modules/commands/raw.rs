@@ -10,7 +10,7 @@ use crate::events::{Fault, Kind};
 use crate::remote::{Ran, RunOptions};
 use crate::transport::BoxFuture;
 use crate::writing::results::warn_once;
-use crate::{Call, Failure, Module, Outcome, Script};
+use crate::{Call, Failure, Module, Outcome, PathKind, Script};
 
 /// Arguments of `command` that Ansible accepts here, and ignores.
 const IGNORED: [&str; 3] = ["chdir", "creates", "removes"];
@@ -64,6 +64,11 @@ impl Module for Raw {
             let ran = change.shell(&line, executable, options).await?;
             ended(&call, &ran)
         })
+    }
+
+    /// The shell may be in the `PATH`.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        (argument == "executable").then_some(PathKind::MayStayRelative)
     }
 }
 

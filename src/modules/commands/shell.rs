@@ -1,6 +1,6 @@
 //! `shell`: runs a command line through a shell.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::commands::by_name::text_variable;
 use crate::commands::command::{RETURNS, SHARED, WORDS, What, argv, line, perform};
@@ -8,7 +8,7 @@ use crate::contract::arguments::FREE_FORM;
 use crate::contract::row::{Argument, Row, Shape, joined};
 use crate::events::Fault;
 use crate::transport::BoxFuture;
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 
 /// The table row of `shell`.
 pub const ROW: Row = Row {
@@ -49,5 +49,14 @@ impl Module for Shell {
             };
             perform(call, shown, What::Shell(line, executable)).await
         })
+    }
+
+    /// The command enters its folder before it looks for a file, and the shell may be in the `PATH`.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        match argument {
+            "creates" | "removes" => Some(PathKind::InChdir),
+            "executable" => Some(PathKind::MayStayRelative),
+            _ => None,
+        }
     }
 }

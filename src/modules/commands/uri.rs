@@ -17,7 +17,7 @@ use crate::commands::web::{self, Answer, Client, Follow, Target};
 use crate::contract::row::{Argument, CheckMode, NamedBy, RoleFile, Row, Shape, joined};
 use crate::writing::attributes::{FILE, check_written, remote_path};
 use crate::writing::local;
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 use saved::Saved;
 
 mod multipart;
@@ -147,6 +147,11 @@ impl Module for Uri {
                 Err(failure) => Err(unanswered(&call, failure, &good, began)),
             }
         })
+    }
+
+    /// The files for TLS are on the control machine.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        matches!(argument, "ca_path" | "client_cert" | "client_key").then_some(PathKind::Elsewhere)
     }
 }
 

@@ -15,6 +15,29 @@ pub trait Module: Send + Sync {
     /// # Errors
     /// If the module failed; the failure has its kind and the values to register.
     fn run<'a>(&'a self, call: Call<'a>) -> BoxFuture<'a, Result<Outcome, Failure>>;
+
+    /// Returns how the paths in an argument are resolved, if that differs from the rule: an argument with the shape of a path starts in the host's
+    /// working folder, unless it names a file of a role.
+    #[doc(hidden)]
+    fn path_kind(&self, argument: &str, args: &Map<String, Value>) -> Option<PathKind> {
+        let _ = (argument, args);
+        None
+    }
+}
+
+/// How the paths in an argument are resolved before the module gets them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum PathKind {
+    /// A relative path starts in the folder in which commands start.
+    InWorkingFolder,
+    /// A relative path starts in the task's `chdir`, if it has one.
+    InChdir,
+    /// A relative path stays relative, and only variables and `~` are expanded: it names a program, goes into a file or a link, or starts in a folder
+    /// that the module knows.
+    MayStayRelative,
+    /// The path stays as it is, since it is not on the host.
+    Elsewhere,
 }
 
 /// The result of a module that did not fail.

@@ -18,7 +18,7 @@ use crate::contract::row::{Argument, CheckMode, Row, Shape};
 use crate::writing::attributes::check_written;
 use crate::writing::deliver::{failed, hex, local_md5};
 use crate::writing::host_paths::absolute;
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 
 /// The table row of `fetch`.
 pub const ROW: Row = Row {
@@ -73,6 +73,15 @@ impl Module for Fetch {
             result.insert("remote_checksum".to_owned(), Value::from(remote));
             Ok(Outcome { changed, result, ..Outcome::default() })
         })
+    }
+
+    /// The local file is named after `src` as it was given.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        match argument {
+            "src" => Some(PathKind::MayStayRelative),
+            "dest" => Some(PathKind::Elsewhere),
+            _ => None,
+        }
     }
 }
 

@@ -17,7 +17,7 @@ use crate::writing::attributes::{FILE, Sort, Wanted, check_written, describe, ne
 use crate::writing::deliver::failed;
 use crate::writing::labels;
 use crate::writing::results::{Warnings, worded};
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 use times::Times;
 
 mod link;
@@ -101,6 +101,12 @@ impl Module for File {
             let answer = establish(&call, &mut warnings).await;
             warnings.attach(answer)
         })
+    }
+
+    /// The target of a symbolic link goes into the link.
+    fn path_kind(&self, argument: &str, args: &Map<String, Value>) -> Option<PathKind> {
+        let is_hard = args.get("state").is_some_and(|state| state == "hard");
+        (argument == "src").then_some(if is_hard { PathKind::InWorkingFolder } else { PathKind::MayStayRelative })
     }
 }
 

@@ -19,7 +19,7 @@ use crate::remote::RemotePath;
 use crate::transport::BoxFuture;
 use crate::writing::attributes::check_written;
 use crate::writing::results::Warnings;
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 
 /// The table row of `find`.
 pub const ROW: Row = Row {
@@ -103,6 +103,11 @@ impl Module for Find {
             result.insert("msg".to_owned(), Value::from(msg));
             search.warnings.attach(Ok(Outcome { result, ..Outcome::default() }))
         })
+    }
+
+    /// `paths` is a list of paths.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        (argument == "paths").then_some(PathKind::InWorkingFolder)
     }
 }
 

@@ -23,7 +23,7 @@ use crate::transport::BoxFuture;
 use crate::writing::attributes::{FILE, Mode, Wanted, check_written, describe, needed_path, remote_path};
 use crate::writing::deliver::{Content, LocalFile, failed};
 use crate::writing::local;
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 
 const OWN: [Argument; 13] = [
     Argument::new("src", Shape::Text, "the archive: a local file, or with `remote_src` a path on the host or a URL")
@@ -101,6 +101,13 @@ impl Module for Unarchive {
             cleaned?;
             Ok(done)
         })
+    }
+
+    /// The archive may be on the host.
+    fn path_kind(&self, argument: &str, args: &Map<String, Value>) -> Option<PathKind> {
+        let is_remote =
+            args.get("remote_src") == Some(&Value::Bool(true)) || args.get("copy") == Some(&Value::Bool(false));
+        (argument == "src" && is_remote).then_some(PathKind::InWorkingFolder)
     }
 }
 

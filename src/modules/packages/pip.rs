@@ -15,7 +15,7 @@ use crate::playbook::Variable;
 use crate::remote::Ran;
 use crate::transport::BoxFuture;
 use crate::writing::host_paths::expanded;
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 
 /// Prints the folder `$1` (or the one for temporary files), the environment `$2` with its full path, whether it exists, Python, and the words that call
 /// pip: a line each. `$3` is pip's program, and `$4` Python's, if given.
@@ -153,6 +153,12 @@ impl Module for Pip {
             let result = returned(&call, &place, json!(words), said);
             Ok(Outcome { changed: changed || creates, result, ..Outcome::default() })
         })
+    }
+
+    /// Programs may be in the `PATH`, and pip starts in a folder of its own.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        matches!(argument, "executable" | "requirements" | "virtualenv" | "virtualenv_command")
+            .then_some(PathKind::MayStayRelative)
     }
 }
 

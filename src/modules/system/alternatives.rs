@@ -9,7 +9,7 @@ use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Diff, Fault};
 use crate::remote::{Change, RunOptions};
 use crate::transport::BoxFuture;
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 
 /// Prints what `update-alternatives` says about the name `$1`, if anything; before that, whether the program `$2` exists.
 const LOOK: &str = r#"
@@ -126,6 +126,11 @@ impl Module for Alternatives {
             let result = Map::from_iter([("msg".to_owned(), Value::from(msg))]);
             Ok(Outcome { changed: !acts.is_empty(), result, diff, ..Outcome::default() })
         })
+    }
+
+    /// The paths go into links.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        matches!(argument, "link" | "path").then_some(PathKind::MayStayRelative)
     }
 }
 

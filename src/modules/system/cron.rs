@@ -12,7 +12,7 @@ use crate::events::{Diff, Fault, Kind};
 use crate::remote::{Attributes, Change, RemotePath};
 use crate::transport::BoxFuture;
 use crate::writing::editing::text_of;
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 
 /// Prints the file `$2`, or else the crontab of the user `$1`. The exit code is 3 if there is no such file.
 const READ: &str = r#"
@@ -114,6 +114,11 @@ impl Module for Cron {
             let diff = Vec::from_iter((changed && call.diff).then_some(diff));
             Ok(Outcome { changed, result, diff, ..Outcome::default() })
         })
+    }
+
+    /// A name alone is that of a file in /etc/cron.d.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        (argument == "cron_file").then_some(PathKind::MayStayRelative)
     }
 }
 

@@ -17,7 +17,7 @@ use crate::remote::{Attributes, Change, Ran, RemotePath, RunOptions};
 use crate::transport::BoxFuture;
 use crate::writing::attributes::needed_path;
 use crate::writing::editing::TextFile;
-use crate::{Call, Failure, Module, Outcome, Stops};
+use crate::{Call, Failure, Module, Outcome, PathKind, Stops};
 
 /// Prints whether `$1` exists, whether it is the root of a file system, its path without links, and all mounts.
 const LOOK: &str = r#"
@@ -100,6 +100,11 @@ impl Module for Mount {
             outcome.result = order.result(&call, backup);
             Ok(outcome)
         })
+    }
+
+    /// These go into the file, and need not be paths: swap is mounted on `none`.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        matches!(argument, "path" | "src").then_some(PathKind::MayStayRelative)
     }
 }
 

@@ -15,7 +15,7 @@ use crate::events::{Fault, Kind};
 use crate::remote::{Change, RunOptions};
 use crate::system::accounts::Accounts;
 use crate::transport::BoxFuture;
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, PathKind};
 
 /// How long a tool may take: a home may be large.
 const LONGEST: Duration = Duration::from_secs(3600);
@@ -159,6 +159,11 @@ impl Module for User {
             }
             Ok(work.outcome())
         })
+    }
+
+    /// The home and the shell go into the account's entry, and the key's file starts in the home.
+    fn path_kind(&self, argument: &str, _: &Map<String, Value>) -> Option<PathKind> {
+        matches!(argument, "home" | "shell" | "ssh_key_file").then_some(PathKind::MayStayRelative)
     }
 }
 

@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 use crate::contract::row::{Argument, Row, RunsOn, Shape};
 use crate::events::Fault;
 use crate::remote::{Probe, RemotePath};
-use crate::{Failure, Outcome};
+use crate::{Failure, Outcome, PathKind};
 
 /// `$NAME`, `${NAME}`, and `~` or `~user` at the start of a word.
 static VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
@@ -61,33 +61,6 @@ fn with_values(word: &str, values: &HashMap<&String, &str>) -> String {
     replaced.into_owned()
 }
 
-/// Arguments that name a file of this machine, whatever the others say.
-const HERE: [&str; 3] = ["ca_path", "client_cert", "client_key"];
-
-/// Arguments whose relative paths start in the folder in which commands start. Others are searched for in `PATH`, or start in a folder of their own.
-const FROM_WORKING_FOLDER: [&str; 20] = [
-    "archive",
-    "chdir",
-    "creates",
-    "deb",
-    "dest",
-    "fact_path",
-    "file",
-    "fstab",
-    "key_file",
-    "keyring",
-    "path",
-    "paths",
-    "removes",
-    "reposdir",
-    "separate_git_dir",
-    "skeleton",
-    "src",
-    "sysctl_file",
-    "tmp_dest",
-    "unix_socket",
-];
-
 /// Return values that begin with a path of the task.
 const RETURNED: [&str; 7] = ["backup", "backup_file", "dest", "file", "path", "source", "src"];
 
@@ -110,8 +83,7 @@ pub struct GivenPaths(Vec<Respelled>);
 /// When the host does not answer.
 #[doc(hidden)]
 pub async fn settle(row: &Row, args: &mut Map<String, Value>, probe: &Probe) -> Result<GivenPaths, Failure> {
-    // The paths of `synchronize` are on two machines, and rsync resolves them.
-    if row.place != RunsOn::Host || row.works_on_a_quorum_system() || row.name == "synchronize" {
+    if row.place != RunsOn::Host || row.works_on_a_quorum_system() {
         return Ok(GivenPaths::default());
     }
     let mut odd = odd_paths(row, args);
@@ -125,8 +97,7 @@ pub async fn settle(row: &Row, args: &mut Map<String, Value>, probe: &Probe) -> 
         let chdir = odd.iter().find(|path| path.argument == "chdir").map(|path| path.text.as_str());
         let chdir = chdir.or_else(|| args.get("chdir")?.as_str()).map(|chdir| joined(&working, chdir));
         for path in odd.iter_mut().filter(|path| path.is_relative()) {
-            // `command` and `shell` enter their folder before they look for a file; `script` does not.
-            let in_chdir = matches!(path.argument, "creates" | "removes") && row.name != "script";
+            let in_chdir = path.kind == PathKind::InChdir;
             path.text = joined(chdir.as_ref().filter(|_| in_chdir).unwrap_or(&working), &path.text);
         }
     }
@@ -149,12 +120,12 @@ struct OddPath {
     /// The position in the argument, if that is a list.
     at: usize,
     text: String,
-    starts_in_working_folder: bool,
+    kind: PathKind,
 }
 
 impl OddPath {
     fn is_relative(&self) -> bool {
-        self.starts_in_working_folder
+        matches!(self.kind, PathKind::InWorkingFolder | PathKind::InChdir)
             && !self.text.is_empty()
             && !self.text.starts_with('/')
             && !self.text.contains("://")
@@ -162,27 +133,33 @@ impl OddPath {
 }
 
 fn odd_paths(row: &Row, args: &Map<String, Value>) -> Vec<OddPath> {
-    let is_remote = args.get("remote_src") == Some(&Value::Bool(true)) || args.get("copy") == Some(&Value::Bool(false));
     let mut odd = Vec::new();
-    for argument in row.arguments.iter().filter(|argument| is_on_host(row, argument, is_remote)) {
+    for argument in row.arguments {
         let Some(value) = args.get(argument.name) else { continue };
-        let starts_in_working_folder = match (row.name, argument.name) {
-            ("file", "src") => args.get("state").is_some_and(|state| state == "hard"),
-            // `fetch` names its local file after the path as it was given.
-            // The others are written into a file or a link, and need not be paths: swap is mounted on `none`.
-            ("fetch" | "mount", "src") | ("mount", "path") | ("alternatives", _) => false,
-            (_, name) => FROM_WORKING_FOLDER.contains(&name),
-        };
+        let kind = kind_of(row, argument, args);
+        if kind == PathKind::Elsewhere {
+            continue;
+        }
         let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
         for (at, value) in values.iter().enumerate() {
             let Some(text) = value.as_str() else { continue };
-            let path = OddPath { argument: argument.name, at, text: text.to_owned(), starts_in_working_folder };
+            let path = OddPath { argument: argument.name, at, text: text.to_owned(), kind };
             if path.is_relative() || !is_plain(text) {
                 odd.push(path);
             }
         }
     }
     odd
+}
+
+/// Returns how the paths in an argument are resolved: as its module says, or else by its shape.
+fn kind_of(row: &Row, argument: &Argument, args: &Map<String, Value>) -> PathKind {
+    if let Some(kind) = row.module.and_then(|module| module.path_kind(argument.name, args)) {
+        return kind;
+    }
+    let is_local = row.role_files.iter().any(|file| file.argument == argument.name)
+        && args.get("remote_src") != Some(&Value::Bool(true));
+    if argument.shape == Shape::Path && !is_local { PathKind::InWorkingFolder } else { PathKind::Elsewhere }
 }
 
 /// Returns the absolute path for a text that may be relative.
@@ -268,13 +245,6 @@ impl GivenPaths {
             *path = format!("{}{rest}", known.given.trim_end_matches('/'));
         }
     }
-}
-
-/// Whether an argument is a path on the host. `is_remote` says that the task's source is there too.
-fn is_on_host(row: &Row, argument: &Argument, is_remote: bool) -> bool {
-    let is_path = argument.shape == Shape::Path || matches!(argument.name, "src" | "paths");
-    let is_here = HERE.contains(&argument.name) || row.name == "fetch" && argument.name == "dest";
-    is_path && !is_here && (is_remote || !row.role_files.iter().any(|file| file.argument == argument.name))
 }
 
 /// Whether a path has nothing that the host must resolve.
@@ -367,6 +337,10 @@ mod tests {
         for (row, given, expected) in [
             (&copy::ROW, json!({ "dest": "./a/", "src": "b" }), json!({ "dest": "/usr/a/", "src": "b" })),
             (&file::ROW, json!({ "path": "../a", "src": "b" }), json!({ "path": "/a", "src": "b" })),
+            (&crate::mount::ROW, json!({ "path": "none", "fstab": "a" }), json!({ "path": "none", "fstab": "/usr/a" })),
+            (&crate::user::ROW, json!({ "ssh_key_file": ".ssh/a" }), json!({ "ssh_key_file": ".ssh/a" })),
+            (&crate::find::ROW, json!({ "paths": ["/a", "b"] }), json!({ "paths": ["/a", "/usr/b"] })),
+            (&crate::uri::ROW, json!({ "ca_path": "a", "dest": "b" }), json!({ "ca_path": "a", "dest": "/usr/b" })),
             (&file::ROW, json!({ "path": "" }), json!({ "path": "" })),
             (
                 &file::ROW,
