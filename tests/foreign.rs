@@ -146,3 +146,70 @@ AnsibleModule(argument_spec={}).exit_json(path=os.environ['PATH'])
 ";
     verbose(&[("library/own_path.py", module), ("pb.yml", play)]);
 }
+
+#[test]
+fn large_numbers_keep_their_digits_and_temporary_files_go_where_the_task_says() {
+    let module = "from ansible.module_utils.basic import AnsibleModule
+module = AnsibleModule(argument_spec={})
+module.exit_json(numbers=[2**64 - 1, 2**64 + 1, -2**63 - 1], folder=module.tmpdir)
+";
+    let play = r#"- hosts: localhost
+  gather_facts: false
+  tasks:
+    - {large: , register: got, vars: {ansible_remote_tmp: '{{ playbook_dir }}/own'}}
+    - assert:
+        that:
+          - got.numbers | join(' ') == '18446744073709551615 18446744073709551617 -9223372036854775809'
+          - got.folder.startswith(playbook_dir ~ '/own/')
+"#;
+    verbose(&[("library/large.py", module), ("pb.yml", play)]);
+}
+
+#[test]
+fn modules_for_facts_run_at_once_within_their_limit_unless_a_variable_says_no() {
+    let slow = "#!/bin/sh\nsleep 2\necho '{\"ansible_facts\": {\"is_slow\": true}}'\n";
+    let play = "- hosts: localhost
+  gather_facts: false
+  vars: {ansible_facts_modules: [slow, setup]}
+  tasks:
+    - {gather_facts: {gather_timeout: 1, gather_subset: min}, register: late, ignore_errors: true}
+    - assert: {that: \"late.failed_modules.slow.msg == 'Timeout exceeded'\"}
+    - {gather_facts: {gather_timeout: 1, gather_subset: min, parallel: true}, vars: {ansible_facts_parallel: false}}
+    - assert: {that: ansible_facts.is_slow}
+";
+    verbose(&[("library/slow", slow), ("pb.yml", play)]);
+}
+
+#[test]
+fn a_name_that_leads_to_a_module_and_to_another_action_plugin_runs_both_with_the_defaults_of_the_plugin() {
+    let routes = "plugin_routing:
+  action: {open: {redirect: own.doors.keeper}}
+  modules: {open: {redirect: own.doors.handle}}
+action_groups: {all: [keeper, {metadata: {colour: red}}]}
+";
+    let module = "from ansible.module_utils.basic import AnsibleModule
+module = AnsibleModule(argument_spec={'door': {}})
+module.exit_json(door=module.params['door'])
+";
+    let action = "from ansible.plugins.action.normal import ActionModule as Normal
+class ActionModule(Normal):
+    def run(self, tmp=None, task_vars=None):
+        return {**super().run(tmp, task_vars), 'is_kept': True}
+";
+    let play = "- hosts: localhost
+  gather_facts: false
+  collections: [own.doors]
+  tasks:
+    - {open: , module_defaults: {own.doors.keeper: {door: front}}, register: first}
+    - {own.doors.open: , module_defaults: {own.doors.handle: {door: back}}, register: second}
+    - {own.doors.open: , module_defaults: {group/own.doors.all: {door: side}}, register: third}
+    - assert: {that: [first.is_kept, \"[first.door, second.door, third.door] == ['front', none, 'side']\"]}
+";
+    let all = verbose(&[
+        ("collections/ansible_collections/own/doors/meta/runtime.yml", routes),
+        ("collections/ansible_collections/own/doors/plugins/modules/handle.py", module),
+        ("collections/ansible_collections/own/doors/plugins/action/keeper.py", action),
+        ("pb.yml", play),
+    ]);
+    assert!(all.contains("unexpected keys: colour"), "{all}");
+}

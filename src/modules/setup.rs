@@ -53,8 +53,11 @@ const ARGUMENTS: [Argument; 4] = [
         "which facts: all, min, hardware, network, virtual or others; !NAME leaves some out",
     )
     .default("all"),
-    Argument::new("gather_timeout", Shape::Int, "the longest time in seconds for a command that may hang")
-        .default("10"),
+    Argument::new(
+        "gather_timeout",
+        Shape::Int,
+        "the longest time in seconds for a command that may hang; by default 10",
+    ),
     Argument::new("filter", Shape::List, "return only facts whose names match one of these patterns"),
     Argument::new(
         "fact_path",
@@ -71,7 +74,11 @@ pub const ROW: Row = row("setup", "gathers facts about a host, such as ansible_o
 pub const GATHER: Row = Row {
     arguments: &joined::<5>(
         &ARGUMENTS,
-        &[Argument::new("parallel", Shape::Bool, "run the modules in `ansible_facts_modules` at once")],
+        &[Argument::new(
+            "parallel",
+            Shape::Bool,
+            "run the modules in `ansible_facts_modules` at once, each within `gather_timeout`; by default, if there are several",
+        )],
     ),
     module: Some(&Gather),
     ..row("gather_facts", "gathers facts when a play begins, with setup or the modules in `ansible_facts_modules`")
@@ -121,7 +128,7 @@ impl Module for Setup {
                 Failure::new(Fault::Failed, format!("gather_subset: {why}"))
                     .registered_as(format!("Bad subset '{name}' given to Ansible."))
             })?;
-            let limit = call.args.get("gather_timeout").and_then(Value::as_u64).unwrap_or_default().max(1);
+            let limit = call.args.get("gather_timeout").map_or(10, |limit| limit.as_u64().unwrap_or_default()).max(1);
             let seconds = limit.to_string();
             let parts: BTreeSet<&str> = groups.iter().flat_map(|group| group.parts).copied().collect();
             let args: Vec<&str> =

@@ -72,6 +72,7 @@ ERROR_KINDS = {
     AnsibleConnectionFailure: "unreachable",
     AnsibleUndefinedVariable: "undefined",
 }
+BUILT_IN = ("ansible.builtin.", "ansible.legacy.")
 OMIT = "__omit_place_holder__" + OWN_FOLDER.rpartition("-")[2]  # up to 2.18, `omit` is a string
 OLD = tuple(int(part) for part in ANSIBLE_VERSION.split(".")[:2]) < (2, 19)  # before data tagging
 
@@ -160,6 +161,11 @@ def as_json(value: Any) -> Any:
     return value.isoformat() if hasattr(value, "isoformat") else str(value)
 
 
+def number_or_digits(digits: str) -> int | str:
+    """Keep a whole number of more than 64 bits as text: quorate would read it as a float, and lose digits."""
+    return int(digits) if len(digits) <= 20 and -(2**63) <= int(digits) < 2**64 else digits
+
+
 CURRENT = threading.local()  # the request that a thread works on, whether it is a rehearsal, and its warnings
 SECRETS: set[str] = set()  # all that modules have named so far: each is named only once
 TURN = threading.Lock()  # held by the thread that runs Ansible's code: two of them fail in 2.18
@@ -175,8 +181,8 @@ class Quorate:
 
     def send(self, message: Json) -> None:
         line = json.dumps(message, default=as_json, allow_nan=False)
-        if HUGE.search(line):  # quorate has no numbers of the size of an RSA key's modulus, so it gets their digits as text
-            line = json.dumps(json.loads(line, parse_int=lambda digits: digits if HUGE.search(digits) else int(digits)))
+        if LONG_NUMBER.search(line):
+            line = json.dumps(json.loads(line, parse_int=number_or_digits))
         with self._lock:
             ANSWERS.write(line + "\n")
 
@@ -211,7 +217,7 @@ class WarningCollector:
 
 
 QUORATE, PAYLOADS = Quorate(), Payloads()
-HUGE = re.compile(r"\d{309}")  # too many digits for a float
+LONG_NUMBER = re.compile(r"[ \[]-?\d{19}")  # may have more than 64 bits
 
 
 class Variables:
@@ -335,6 +341,11 @@ class Helper:
         kind, name = request["kind"], request["name"]
         if kind != "module":
             return {"name": name} if self._has(kind, name) else None
+        for full in [name] if "." in name else [f"{collection}.{name}" for collection in request["collections"]]:
+            if self._redirected_action(full):  # only this name leads to both the module and its action plugin
+                return {"name": full, "action": True}
+            if plugins.module_loader.has_plugin(full):
+                break
         for loader in (plugins.module_loader, plugins.action_loader):
             found = loader.find_plugin_with_context(name, collection_list=request["collections"])
             if found.resolved:
@@ -345,9 +356,15 @@ class Helper:
     def group(self, request: Json) -> list[str] | None:
         """Return the modules of a group for `module_defaults`; None if there is no such group."""
         try:
-            return Play()._resolve_group(request["name"])[1]
+            members = Play()._resolve_group(request["name"])[1]
         except AnsibleError:
             return None
+        return list(dict.fromkeys(name for member in members for name in [member, *self._redirected_to(member)]))
+
+    def same_action(self, request: Json) -> list[str]:
+        """Return the names that share their `module_defaults` with this one, since they lead to one action plugin."""
+        action = self._redirected_action(request["name"]) or request["name"]
+        return [action, *self._redirected_to(action)]
 
     def takes_text(self, request: Json) -> bool:
         """Say whether the action plugin of a module takes free text."""
@@ -449,6 +466,24 @@ class Helper:
         if folder not in self._folders:
             self._folders.add(folder)
             plugins.add_all_plugin_dirs(folder)
+
+    def _redirected_action(self, name: str) -> str | None:
+        """Return the action plugin to which a collection redirects the name of a module, if it has another name than the module."""
+        if name.count(".") < 2 or name.startswith(BUILT_IN):
+            return None
+        module = plugins.module_loader.find_plugin_with_context(name, ignore_deprecated=True)
+        if not module.resolved or module.action_plugin:
+            return None
+        action = plugins.action_loader.find_plugin_with_context(name, ignore_deprecated=True)
+        return action.resolved_fqcn if action.resolved and action.resolved_fqcn != module.resolved_fqcn else None
+
+    def _redirected_to(self, action: str) -> list[str]:
+        """Return the modules that the collection of an action plugin redirects to it."""
+        collection = ".".join(action.split(".")[:2])
+        package = None if action.startswith(BUILT_IN) else sys.modules.get(f"ansible_collections.{collection}")
+        routes = (getattr(package, "_collection_meta", {}).get("plugin_routing") or {}).get("action") or {}
+        names = [f"{collection}.{name}" for name, route in routes.items() if (route or {}).get("redirect") == action]
+        return [name for name in names if self._redirected_action(name) == action]
 
     def _has(self, kind: str, name: str) -> bool:
         loader = getattr(plugins, f"{kind}_loader")

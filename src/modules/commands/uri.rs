@@ -17,6 +17,7 @@ use crate::commands::web::{self, Answer, Client, Follow, Target};
 use crate::contract::row::{Argument, CheckMode, NamedBy, RoleFile, Row, Shape, joined};
 use crate::writing::attributes::{FILE, check_written, remote_path};
 use crate::writing::local;
+use crate::writing::results::exact_json;
 use crate::{Call, Failure, Module, Outcome, PathKind};
 use saved::Saved;
 
@@ -244,7 +245,7 @@ async fn told(
         Some(saved) if answer.body.is_empty() && (is_json || wants_content) => saved.body()?,
         _ => answer.body,
     };
-    if is_json && let Ok(json) = serde_json::from_slice(&body) {
+    if is_json && let Some(json) = exact_json(&body) {
         result.insert("json".to_owned(), json);
     }
     if wants_content {

@@ -1,12 +1,16 @@
 //! The modules that gather a host's facts: `setup`, unless `ansible_facts_modules` names others.
 
+use std::time::Duration;
+
 use futures_util::future::join_all;
 use serde_json::{Map, Value, json};
 
 use crate::commands::by_name;
+use crate::contract::arguments::boolean;
 use crate::events::Fault;
+use crate::remote::{Change, Probe};
 use crate::writing::results::Warnings;
-use crate::{Call, Failure, Module, Outcome};
+use crate::{Call, Failure, Module, Outcome, Stops};
 
 /// The name that stands for the module that suits the host.
 const SMART: &str = "smart";
@@ -21,7 +25,7 @@ pub(super) async fn gather(call: Call<'_>, setup: &dyn Module) -> Result<Outcome
     let mut facts = Map::new();
     let mut failed = Map::new();
     let mut reasons = Vec::new();
-    let answers = run_all(&call, &names, setup).await;
+    let answers = run_all(&call, &names, setup).await?;
     for (name, answer) in names.into_iter().zip(answers) {
         match answer {
             Ok(mut outcome) => {
@@ -81,33 +85,60 @@ fn is_setup(name: &str) -> bool {
     matches!(name, "setup" | "ansible.builtin.setup" | "ansible.legacy.setup")
 }
 
-/// Runs the modules at once with `parallel`, and otherwise one after the other.
-async fn run_all(call: &Call<'_>, names: &[String], setup: &dyn Module) -> Vec<Result<Outcome, Failure>> {
-    let runs: Vec<_> = names.iter().map(|name| run(call, name, setup)).collect();
-    if call.flag("parallel") {
-        return join_all(runs).await;
+/// Runs the modules at once, or one after the other. As in Ansible, `gather_timeout` limits other modules than `setup` only in the first case.
+async fn run_all(
+    call: &Call<'_>,
+    names: &[String],
+    setup: &dyn Module,
+) -> Result<Vec<Result<Outcome, Failure>>, Failure> {
+    let parallel = by_name::variable(call, "ansible_facts_parallel")?.or_else(|| call.args.get("parallel").cloned());
+    if parallel.as_ref().and_then(boolean).unwrap_or(names.len() > 1) {
+        let seconds = call.args.get("gather_timeout").and_then(Value::as_u64).filter(|seconds| *seconds > 0);
+        let limit = seconds.map(Duration::from_secs);
+        if !names.iter().all(|name| is_setup(name)) {
+            // The guard's work does not count towards the limit.
+            call.fleet.may_stop(&Stops::Unknown).await?;
+        }
+        return Ok(join_all(names.iter().map(|name| run(call, name, setup, limit))).await);
     }
     let mut answers = Vec::new();
-    for run in runs {
-        let answer = run.await;
+    for name in names {
+        let answer = run(call, name, setup, None).await;
         let is_last = answer.as_ref().is_err_and(|failure| failure.fault != Fault::Failed);
         answers.push(answer);
         if is_last {
             break;
         }
     }
-    answers
+    Ok(answers)
 }
 
-async fn run(call: &Call<'_>, name: &str, setup: &dyn Module) -> Result<Outcome, Failure> {
+async fn run(call: &Call<'_>, name: &str, setup: &dyn Module, limit: Option<Duration>) -> Result<Outcome, Failure> {
     if is_setup(name) {
         let (args, probe, run_dir) = (call.args.clone(), call.probe.clone(), call.run_dir.clone());
         return setup.run(Call { args, probe, change: None, run_dir, ..*call }).await;
     }
     let module = by_name::find(call, name);
     let module = module.ok_or_else(|| Failure::new(Fault::Failed, "no installed ansible-core has this module"))?;
-    // The arguments of the task are those of `setup`.
-    by_name::run(call, &module, Map::new()).await
+    match limit {
+        Some(limit) => run_within(call, &module, limit).await,
+        // The arguments of the task are those of `setup`.
+        None => by_name::run(call, &module, Map::new()).await,
+    }
+}
+
+/// Runs one of Ansible's modules, and ends it on the host if it exceeds the limit.
+async fn run_within(call: &Call<'_>, module: &str, limit: Duration) -> Result<Outcome, Failure> {
+    let host = call.change.as_ref().map_or(&call.probe, Change::probe).host().clone().marking(true);
+    let change = call.change.as_ref().map(|change| change.with_host(host.clone()));
+    let probe = if change.is_some() { call.probe.clone() } else { Probe::new(host.clone()) };
+    let marked = Call { args: Map::new(), probe, change, run_dir: call.run_dir.clone(), ..*call };
+    let mut work = std::pin::pin!(by_name::run(&marked, module, Map::new()));
+    if let Ok(answer) = tokio::time::timeout(limit, &mut work).await {
+        return answer;
+    }
+    host.end_marked(&[]).await?;
+    Err(Failure::new(Fault::Failed, "Timeout exceeded"))
 }
 
 /// Merges mappings recursively. A later list goes behind an earlier one, which loses the items that both have.

@@ -3,6 +3,8 @@
 use configparser::ini::Ini;
 use serde_json::{Map, Value};
 
+use crate::writing::results::exact_json;
+
 use super::texts::{Facts, HostTexts, OwnFacts, last_of};
 
 /// `local`: for each file, its facts. Where they cannot be read, the reason stands in their place, as with Ansible.
@@ -32,7 +34,7 @@ fn facts(file: &OwnFacts) -> Result<Value, String> {
     if text.trim().is_empty() {
         return Ok(Value::Object(Map::new()));
     }
-    if let Ok(json) = serde_json::from_str(text) {
+    if let Some(json) = exact_json(text.as_bytes()) {
         return Ok(json);
     }
     let read =

@@ -1,8 +1,10 @@
 //! Warnings, failures and differences in the form in which playbooks know them from Ansible.
 
 use std::collections::HashSet;
+use std::sync::LazyLock;
 
 use parking_lot::Mutex;
+use regex::bytes::{Captures, Regex};
 use serde_json::{Map, Value, json};
 
 use crate::events::{Diff, Fault, Kind};
@@ -69,4 +71,40 @@ pub(crate) fn registered(diff: &Diff) -> Value {
 pub(crate) fn with_single_diff(mut outcome: Outcome) -> Outcome {
     outcome.result.extend(outcome.diff.first().map(|diff| ("diff".to_owned(), registered(diff))));
     outcome
+}
+
+/// Reads JSON from a host. A whole number of more than 64 bits becomes text, since a float would lose digits.
+pub(crate) fn exact_json(json: &[u8]) -> Option<Value> {
+    static TOKEN: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"(?-u)"(?:[^"\\]|\\.)*"|[-+.0-9eE]+"#).unwrap_or_else(|_| unreachable!()));
+    if json.split(|byte| !byte.is_ascii_digit()).all(|digits| digits.len() < 19) {
+        return serde_json::from_slice(json).ok();
+    }
+    let exact = TOKEN.replace_all(json, |token: &Captures<'_>| {
+        let token = token.get(0).map_or(&[][..], |token| token.as_bytes());
+        if is_large_number(token) { [b"\"", token, b"\""].concat() } else { token.to_vec() }
+    });
+    serde_json::from_slice(&exact).ok()
+}
+
+fn is_large_number(token: &[u8]) -> bool {
+    let digits = token.strip_prefix(b"-").unwrap_or(token);
+    let text = String::from_utf8_lossy(token);
+    matches!(digits, [b'1'..=b'9', rest @ ..] if rest.iter().all(u8::is_ascii_digit))
+        && text.parse::<i64>().is_err()
+        && text.parse::<u64>().is_err()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn large_numbers_keep_their_digits() {
+        let text = br#"[18446744073709551615, 18446744073709551616, -9223372036854775809, "\" 18446744073709551617", 0.50000000000000000000, true]"#;
+        let expected =
+            json!([u64::MAX, "18446744073709551616", "-9223372036854775809", "\" 18446744073709551617", 0.5, true]);
+        assert_eq!(exact_json(text), Some(expected));
+        assert_eq!(exact_json(b"[section]"), None);
+    }
 }

@@ -1,6 +1,6 @@
 //! The keywords that plays, blocks and tasks share.
 
-use crate::inventory::{Entry, Node, NodeValue, Place};
+use crate::inventory::{Entry, Node, NodeValue, Place, Problem};
 
 use super::Reader;
 use super::shapes::is_empty;
@@ -112,11 +112,12 @@ impl Reader<'_> {
 
     /// Returns a group of modules. Without an ansible-core there is none, and no task can call its modules either.
     fn action_group(&mut self, name: &str, place: &Place) -> Option<ActionGroup> {
-        let Some(members) = self.search.ansible.group(name).ok()? else {
+        let Some(group) = self.search.ansible.group(name).ok()? else {
             self.problem(place, format!("there is no group of modules `{name}`"));
             return None;
         };
-        let modules = members.into_iter().map(|member| self.as_in_tasks(member)).collect();
+        self.warnings.extend(group.warnings.into_iter().map(|text| Problem::new(place, text)));
+        let modules = group.members.into_iter().map(|member| self.as_in_tasks(member)).collect();
         Some(ActionGroup { key: format!("group/{name}"), modules })
     }
 

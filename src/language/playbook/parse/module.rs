@@ -140,6 +140,10 @@ impl Reader<'_> {
     pub(super) fn modules_called(&mut self, name: &str, place: &Place) -> Vec<String> {
         let mut modules: Vec<String> =
             self.known(name).into_iter().chain(self.module(name).map(str::to_owned)).collect();
+        if let Some(full) = modules.first().filter(|name| name.contains('.')) {
+            modules.extend(self.search.ansible.with_same_action(full));
+        }
+        modules.sort_unstable();
         modules.dedup();
         if modules.is_empty() {
             let problem = self.no_module(name, place);

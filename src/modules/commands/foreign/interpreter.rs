@@ -14,6 +14,8 @@ use crate::{Call, Failure, Fleet, refused};
 pub(super) const NAMED: &str = "ansible_python_interpreter";
 /// The variable with the names to search for.
 const FALLBACK: &str = "ansible_interpreter_python_fallback";
+/// The variables that say where Ansible's code keeps temporary files on the host.
+const TEMPORARY_FILES: [&str; 2] = ["ansible_remote_tmp", "ansible_system_tmpdirs"];
 /// The fact with the result of the search.
 const DISCOVERED: &str = "discovered_interpreter_python";
 
@@ -72,9 +74,9 @@ enum Lack {
     Unfit,
 }
 
-/// Returns the variables of a call that choose interpreters: for Python, and for modules in other languages.
+/// Returns the variables of a call that say how modules run: with which interpreters, and where their temporary files are.
 pub(super) fn variables(call: &Call<'_>) -> Result<Map<String, Value>, Failure> {
-    let is_wanted = |name: &str| name == FALLBACK || is_interpreter(name);
+    let is_wanted = |name: &str| name == FALLBACK || is_interpreter(name) || TEMPORARY_FILES.contains(&name);
     let mut variables = call.fleet.task().map(|task| task.variables(&is_wanted)).transpose()?.unwrap_or_default();
     variables.retain(|_, value| !value.is_null());
     Ok(variables)
