@@ -3,6 +3,7 @@
 use serde_json::{Map, Value};
 
 use crate::commands::stops;
+use crate::commands::words;
 use crate::contract::arguments::FREE_FORM;
 use crate::contract::row::{Argument, Row, Shape, joined};
 use crate::events::{Fault, Kind};
@@ -102,7 +103,7 @@ pub(crate) fn argv(call: &Call<'_>) -> Result<Vec<String>, Failure> {
         return Ok(words.iter().map(text_of).collect());
     }
     let line = line(call)?;
-    shlex::split(line.trim()).ok_or_else(|| Failure::new(Fault::Failed, format!("command: unclosed quote in `{line}`")))
+    words::split(line.trim()).ok_or_else(|| Failure::new(Fault::Failed, format!("command: unclosed quote in `{line}`")))
 }
 
 /// Returns the command line from the free-form text or `cmd`.

@@ -16,3 +16,4 @@ pub mod uri;
 pub mod wait_for;
 pub mod wait_for_connection;
 pub(crate) mod web;
+pub(crate) mod words;

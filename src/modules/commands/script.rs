@@ -4,6 +4,7 @@ use tokio::io::AsyncReadExt as _;
 
 use crate::commands::command::{LONGEST, line};
 use crate::commands::raw;
+use crate::commands::words;
 use crate::contract::arguments::{FREE_FORM, is_template};
 use crate::contract::row::{Argument, NamedBy, RoleFile, Row, Shape};
 use crate::events::Fault;
@@ -143,7 +144,7 @@ pub fn first_word(line: &str) -> Option<(String, &str)> {
     for end in spaces.chain([line.len()]) {
         let (word, rest) = line.split_at_checked(end)?;
         // Up to a space in quotes, the text has an open quote.
-        if let Some(words) = shlex::split(word)
+        if let Some(words) = words::split(word)
             && !word.ends_with('\\')
         {
             return Some((words.into_iter().next()?, rest));

@@ -8,6 +8,7 @@ mod requirement;
 use requirement::{Package, joined};
 use serde_json::{Map, Value, json};
 
+use crate::commands::words;
 use crate::contract::row::{Argument, Retry, Row, Shape};
 use crate::events::{Fault, Kind};
 use crate::packages::installer::{failed, look, perform, text};
@@ -199,7 +200,7 @@ impl Order {
             }
         }
         let extra = call.text("extra_args").unwrap_or_default();
-        let extra = shlex::split(extra).ok_or_else(|| wrong("a quote in `extra_args` is never closed"))?;
+        let extra = words::split(extra).ok_or_else(|| wrong("a quote in `extra_args` is never closed"))?;
         let is_source = |name: &String| ["svn+", "git+", "hg+", "bzr+"].iter().any(|start| name.starts_with(start));
         let needs_list = call.args.contains_key("requirements") || names.iter().any(is_source);
         Ok(Self { packages, extra, needs_list })
@@ -293,7 +294,7 @@ fn interpreter(call: &Call<'_>) -> Result<String, Failure> {
 async fn create(call: &Call<'_>, place: &Place) -> Result<Ran, Failure> {
     let wrong = |what: &str| Failure::new(Fault::Failed, format!("pip: {what}"));
     let command = call.text("virtualenv_command").unwrap_or_default();
-    let words = shlex::split(command).filter(|words| !words.is_empty());
+    let words = words::split(command).filter(|words| !words.is_empty());
     let words = words.ok_or_else(|| wrong(&format!("`{command}` is not a command")))?;
     let mut words = expanded(&call.probe, words).await?;
     let program: Vec<String> = words.iter().take(1).cloned().collect();

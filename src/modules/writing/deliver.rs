@@ -9,6 +9,7 @@ use serde_json::{Map, Value, json};
 use sha1::{Digest, Sha1};
 use zeroize::Zeroizing;
 
+use crate::commands::words;
 use crate::events::{Diff, Fault};
 use crate::inventory::truth;
 use crate::remote::{Attributes, Change, Ran, RemoteError, RemotePath, RunOptions, Stat};
@@ -495,7 +496,7 @@ async fn validate(
     if !command.contains("%s") {
         return Err(Failure::new(Fault::Failed, format!("validate must contain %s: {command}")));
     }
-    let Some(words) = shlex::split(command) else {
+    let Some(words) = words::split(command) else {
         return Err(Failure::new(Fault::Failed, format!("Invalid command syntax: unclosed quote in `{command}`")));
     };
     let ran = with_draft(change, order, attributes.mode.unwrap_or(0o600), |draft| async move {

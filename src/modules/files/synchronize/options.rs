@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use crate::commands::words;
 use crate::events::Fault;
 use crate::playbook::template::text_of;
 use crate::{Call, Failure};
@@ -48,7 +49,7 @@ pub(super) fn of(call: &Call<'_>, source: &str, dest: &str, has_bridge: bool) ->
     // An item may be several words, such as `--exclude .git`.
     let own = list(call, "rsync_opts").join(" ");
     let wrong = || Failure::new(Fault::Failed, "synchronize: unclosed quote in `rsync_opts`");
-    options.extend(shlex::split(&own).ok_or_else(wrong)?);
+    options.extend(words::split(&own).ok_or_else(wrong)?);
     options.extend(switch("partial", "--partial"));
     if links(call) {
         options.extend(["-H".to_owned(), "-vv".to_owned()]);

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use crate::commands::wait_for::doze;
+use crate::commands::words;
 use crate::events::Fault;
 use crate::remote::RunOptions;
 use crate::{Call, Failure, Script, Stops};
@@ -112,7 +113,7 @@ async fn settle_boot(call: &Call<'_>, name: &str, enabled: bool) -> Result<bool,
 
 async fn order(call: &Call<'_>, name: &str, verb: &str) -> Result<(), Failure> {
     let Some(change) = &call.change else { return Ok(()) };
-    let more = shlex::split(call.text("arguments").unwrap_or_default());
+    let more = words::split(call.text("arguments").unwrap_or_default());
     let more = more.ok_or_else(|| Failure::new(Fault::Failed, "service: unclosed quote in `arguments`"))?;
     let act = format!("service {name} {verb}");
     let args: Vec<&str> = [name, verb].into_iter().chain(more.iter().map(String::as_str)).collect();
