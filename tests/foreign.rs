@@ -213,3 +213,17 @@ class ActionModule(Normal):
     ]);
     assert!(all.contains("unexpected keys: colour"), "{all}");
 }
+
+#[test]
+fn an_action_plugin_evaluates_what_the_operator_wrote_but_not_what_a_host_sent() {
+    let play = "- hosts: localhost
+  gather_facts: false
+  tasks:
+    - {command: echo 6 * 7, register: sent}
+    - {show: {var: 6 * 7}, register: written}
+    - {show: {var: '{{ sent.stdout }}'}, register: from_value, ignore_errors: true}
+    - {show: '{{ {\"var\": sent.stdout} }}', register: from_mapping, ignore_errors: true}
+    - assert: {that: [\"written['6 * 7'] == 42\", from_value is failed, from_mapping is failed]}
+";
+    verbose(&[("action_plugins/show.py", "from ansible.plugins.action.debug import ActionModule\n"), ("pb.yml", play)]);
+}

@@ -142,6 +142,17 @@ def each_string(value: Any, change: Callable[[str], str]) -> Any:
     return change(value) if isinstance(value, str) else value
 
 
+def trusting(value: Any, literal: Any) -> Any:
+    """Mark the strings in a value as data, but for those that the operator wrote: `literal` has them in the same places."""
+    if isinstance(value, str) and value == literal:
+        return as_template(value)
+    if isinstance(value, list) and isinstance(literal, list) and len(value) == len(literal):
+        return [trusting(item, written) for item, written in zip(value, literal)]
+    if isinstance(value, dict) and isinstance(literal, dict):
+        return {key: trusting(item, literal.get(key)) for key, item in value.items()}
+    return each_string(value, as_data)
+
+
 def secrets_in(value: Any) -> set[str]:
     """Return the known secrets that are in a value."""
     found: set[str] = set()
@@ -523,7 +534,7 @@ class Helper:
             name = name.removeprefix("ansible.legacy.")
         play = Play.load({"name": "quorate", "hosts": "all", "gather_facts": False}, loader=loader)
         task = Task.load({"action": name}, block=Block(play=play), loader=loader)
-        task.args = each_string(request["args"], as_data)  # rendered by quorate
+        task.args = trusting(request["args"], request.get("literal"))  # rendered by quorate
         task.check_mode, task.diff, task.no_log = request["check"], request["diff"], request["no_log"]
         task.squash()  # or Ansible asks the play for each attribute, and its changes are lost
         folders = [*request["search_path"], loader.get_basedir()]

@@ -10,9 +10,10 @@ use serde_json::{Map, Value, json};
 
 use crate::ansible::{Answer, Trouble, masked};
 use crate::events::{Diff, Fault, Kind};
-use crate::inventory::{MASK, Vault};
+use crate::inventory::{MASK, Node, NodeValue, Vault};
 use crate::transport::{BoxFuture, Target};
 
+use crate::contract::arguments::is_template;
 use crate::contract::row::Row;
 use crate::{Call, Failure, Module, Outcome, Stops};
 use interpreter::Wanted;
@@ -94,6 +95,7 @@ impl Module for Foreign {
                 // A module writes its arguments to the host's log, and need not know that one of them was in a vault.
                 "no_log": known.are_there || call.fleet.task().is_none_or(|task| task.is_no_log()),
                 "secrets": known.whole,
+                "literal": if action { literal_texts(call.written) } else { Value::Null },
             });
             let answer = ansible.run(task, &host).await;
             if let Some(failure) = host.lost() {
@@ -112,6 +114,20 @@ impl Module for Foreign {
             }
             Ok(outcome)
         })
+    }
+}
+
+/// Returns the texts without templates that the operator wrote, each in its place, and null for all else. An action plugin may evaluate only these
+/// as expressions.
+fn literal_texts(node: &Node) -> Value {
+    match &node.value {
+        _ if node.tag.is_some() => Value::Null,
+        NodeValue::String(text, _) if !is_template(text) => Value::from(text.as_str()),
+        NodeValue::Sequence(items) => items.iter().map(literal_texts).collect(),
+        NodeValue::Mapping(entries) => {
+            entries.iter().map(|entry| (entry.key.clone(), literal_texts(&entry.value))).collect()
+        }
+        _ => Value::Null,
     }
 }
 
