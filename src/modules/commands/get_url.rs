@@ -185,12 +185,13 @@ async fn download(
 }
 
 async fn check_tmp_dest(call: &Call<'_>) -> Result<(), Failure> {
-    if let Some(folder) = remote_path(call, "tmp_dest")?
-        && call.probe.stat(&folder, true).await?.is_none_or(|stat| stat.kind != "directory")
-    {
-        return Err(failed(call, &folder, "tmp_dest is not an existing folder"));
-    }
-    Ok(())
+    let Some(folder) = remote_path(call, "tmp_dest")? else { return Ok(()) };
+    let msg = match call.probe.stat(&folder, true).await?.map(|stat| stat.kind) {
+        Some("directory") => return Ok(()),
+        Some(_) => format!("{folder} is a file but should be a directory."),
+        None => format!("{folder} directory does not exist."),
+    };
+    Err(failed(call, &folder, "tmp_dest is not an existing folder").registered_as(msg))
 }
 
 /// Finds out what is at `dest`. Fails if its parent folder is missing.
@@ -238,7 +239,7 @@ fn in_folder(call: &Call<'_>, folder: &RemotePath, name: &str) -> Result<RemoteP
 async fn verify(call: &Call<'_>, url: &str, got: &Got, sum: &Checksum, dest: &RemotePath) -> Result<(), Failure> {
     let found = got.digest(call, sum.algorithm).await?;
     if found != sum.digest {
-        let what = format!("The checksum of {} did not match {}; it was {found}.", masked(url), sum.digest);
+        let what = format!("The checksum for {} did not match {}; it was {found}.", masked(url), sum.digest);
         return Err(failed(call, dest, &what));
     }
     Ok(())
@@ -342,6 +343,8 @@ async fn from_server(
     let method = if call.change.is_some() { "GET" } else { "HEAD" };
     let mut order = Order { method: method.to_owned(), ..Order::default() };
     order.newer_than(since, force);
+    // This stays if no server answers.
+    known.insert("status_code".to_owned(), Value::from(-1));
     let (file, answer) = Client::of(call, url, Follow::Python).await?.save(url, order).await?;
     let status = answer.response.status;
     let msg = answer.summary();

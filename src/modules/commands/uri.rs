@@ -260,7 +260,8 @@ async fn told(
         return Ok(Outcome { changed, result, ..Outcome::default() });
     }
     let what = format!("status code was {} and not {good:?}: {summary} ({url})", answer.status);
-    Err(Failure::on(Fault::Failed, call.host, what).with(result))
+    let msg = format!("Status code was {} and not {good:?}: {summary}", answer.status);
+    Err(Failure::on(Fault::Failed, call.host, what).with(result).registered_as(msg))
 }
 
 /// Returns a body as text: Latin-1 if its content type says so, or else UTF-8.
@@ -276,16 +277,22 @@ fn unanswered(call: &Call<'_>, failure: Failure, good: &[i64], began: Instant) -
     let url = call.text("url").unwrap_or_default();
     let url = Target::from_url(url).map_or_else(|_| url.to_owned(), |target| target.shown);
     let introduction = format!("status code was -1 and not {good:?}: ");
+    let msg = format!("Status code was -1 and not {good:?}: Request failed: {}", failure.cause.what);
     let failure = failure.amended(|cause| {
         *cause = std::mem::take(cause).quoted_on(call.host, &introduction).followed_by(&format!(" ({url})"));
     });
-    let result = Map::from_iter([
+    let mut result = Map::from_iter([
         ("status".to_owned(), Value::from(-1)),
         ("url".to_owned(), Value::from(url)),
         ("redirected".to_owned(), Value::from(false)),
         ("elapsed".to_owned(), Value::from(began.elapsed().as_secs())),
     ]);
-    failure.with(result)
+    if call.flag("return_content") {
+        result.insert("content".to_owned(), Value::from(""));
+    }
+    // Only the messages of failed tasks are Ansible's.
+    let failure = failure.with(result);
+    if failure.fault == Fault::Failed { failure.registered_as(msg) } else { failure }
 }
 
 #[cfg(test)]

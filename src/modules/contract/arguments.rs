@@ -253,7 +253,12 @@ pub fn complete(row: &Row, rendered: Map<String, Value>) -> Result<Map<String, V
             _ => drop(args.insert(key, value)),
         }
     }
-    check_sets(row, &given, &args)?;
+    check_sets(row, &given, &args).map_err(|failure| {
+        match row.module.and_then(|module| module.own_words(&failure.msg)) {
+            Some(words) => failure.registered_as(words),
+            None => failure,
+        }
+    })?;
     for argument in row.arguments {
         if let Some(default) = argument.default.filter(|_| !args.contains_key(argument.name)) {
             args.insert(argument.name.to_owned(), converted(row, argument, argument.name, Value::from(default))?);

@@ -23,6 +23,13 @@ pub trait Module: Send + Sync {
         let _ = (argument, args);
         None
     }
+
+    /// Returns the `msg` that playbooks see in place of the usual one for missing or conflicting arguments, if Ansible's module has words of its own.
+    #[doc(hidden)]
+    fn own_words(&self, usual: &str) -> Option<&'static str> {
+        let _ = usual;
+        None
+    }
 }
 
 /// How the paths in an argument are resolved before the module gets them.

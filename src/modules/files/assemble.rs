@@ -83,6 +83,10 @@ impl Module for Assemble {
             Ok(with_single_diff(Outcome { changed: done.changed, result: done.result, diff, ..Outcome::default() }))
         })
     }
+
+    fn own_words(&self, usual: &str) -> Option<&'static str> {
+        usual.starts_with("missing required").then_some("src and dest are required")
+    }
 }
 
 fn preflight(args: &Node, dir: &std::path::Path) -> Vec<Problem> {

@@ -92,6 +92,8 @@ pub const ROW: Row = Row {
     ..Row::new("copy", "copies files to the host")
 };
 
+const NO_SOURCE: &str = "src (or content) is required";
+
 struct Copy;
 
 impl Module for Copy {
@@ -101,6 +103,8 @@ impl Module for Copy {
             let mut diff = Vec::new();
             let done = if call.args.contains_key("content") {
                 text(&call, &wanted, &mut diff).await?
+            } else if call.text("src").is_none_or(str::is_empty) {
+                return Err(Failure::new(Fault::Failed, NO_SOURCE));
             } else if call.flag("remote_src") {
                 remote(&call, &wanted, &mut diff).await?
             } else {
@@ -114,6 +118,14 @@ impl Module for Copy {
             };
             Ok(Outcome { changed: done.changed, result: done.result, diff, ..Outcome::default() })
         })
+    }
+
+    fn own_words(&self, usual: &str) -> Option<&'static str> {
+        match usual.split_once(':')?.0 {
+            "missing required arguments" => Some("dest is required"),
+            "parameters are mutually exclusive" => Some("src and content are mutually exclusive"),
+            _ => Some(NO_SOURCE),
+        }
     }
 }
 

@@ -83,6 +83,10 @@ impl Module for Fetch {
             _ => None,
         }
     }
+
+    fn own_words(&self, usual: &str) -> Option<&'static str> {
+        usual.starts_with("missing required").then_some("src and dest are required")
+    }
 }
 
 /// Returns the answer for a source that is missing, or of a kind that is not a file.

@@ -214,9 +214,7 @@ impl Printed {
     fn attributes(&self, stat: &mut Map<String, Value>) {
         let mut words = self.part(5).split_whitespace();
         let (version, flags) = (words.next(), words.next().unwrap_or_default().replace('-', ""));
-        if let Some(version) = version {
-            stat.insert("version".to_owned(), Value::from(version));
-        }
+        stat.insert("version".to_owned(), Value::from(version));
         let names = flags.chars().filter_map(|flag| FLAGS.iter().find(|(known, _)| *known == flag));
         stat.insert("attributes".to_owned(), names.map(|(_, name)| Value::from(*name)).collect());
         stat.insert("attr_flags".to_owned(), Value::from(flags));

@@ -103,6 +103,10 @@ impl Module for Template {
             Ok(Outcome { changed: done.changed, result: done.result, diff, ..Outcome::default() })
         })
     }
+
+    fn own_words(&self, usual: &str) -> Option<&'static str> {
+        usual.starts_with("missing required").then_some("src and dest are required")
+    }
 }
 
 fn preflight(args: &Node, dir: &Path) -> Vec<Problem> {

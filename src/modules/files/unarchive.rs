@@ -79,7 +79,8 @@ impl Module for Unarchive {
             let dest = needed_path(&call, "dest")?;
             let folder = call.probe.stat(&dest, true).await?;
             if folder.is_none_or(|stat| stat.kind != "directory") {
-                return Err(failed(&call, &dest, "dest must be an existing folder"));
+                let failure = failed(&call, &dest, "dest must be an existing folder");
+                return Err(failure.registered_as(format!("dest '{dest}' must be an existing dir")));
             }
             let source = Source::of(&call).await?;
             let Some(change) = &call.change else { return foretell(&call, source, &dest).await };
@@ -108,6 +109,10 @@ impl Module for Unarchive {
         let is_remote =
             args.get("remote_src") == Some(&Value::Bool(true)) || args.get("copy") == Some(&Value::Bool(false));
         (argument == "src" && is_remote).then_some(PathKind::InWorkingFolder)
+    }
+
+    fn own_words(&self, usual: &str) -> Option<&'static str> {
+        usual.starts_with("missing required").then_some("src (or content) and dest are required")
     }
 }
 
@@ -158,9 +163,11 @@ impl Source {
                 return Err(wrong(format!("src must be an absolute path without `..`, not `{src}`")));
             };
             let there = call.probe.stat(&path, true).await?;
-            let there = there.ok_or_else(|| failed(call, &path, "Source does not exist"))?;
+            let there = there.ok_or_else(|| {
+                failed(call, &path, "Source does not exist").registered_as(format!("Source '{path}' does not exist"))
+            })?;
             if there.size == 0 {
-                return Err(failed(call, &path, "Invalid archive, the file is 0 bytes"));
+                return Err(Failure::new(Fault::Failed, format!("Invalid archive '{path}', the file is 0 bytes")));
             }
             return Ok(Self::Remote(path));
         }

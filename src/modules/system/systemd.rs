@@ -203,10 +203,10 @@ fn steps(unit: &UnitState, desired: &DesiredUnit<'_>, begun: bool) -> Vec<UnitAc
     steps
 }
 
-/// Whether the unit starts at boot; nothing if that can't be changed (systemctl(1), table of `is-enabled`).
+/// Whether the unit starts at the next boot, which `enabled-runtime` does not survive; nothing if that can't be changed (systemctl(1), table of `is-enabled`).
 fn is_enabled(unit: &UnitState) -> Option<bool> {
     match unit.unit_file_state() {
-        "enabled" | "enabled-runtime" => Some(true),
+        "enabled" => Some(true),
         "static" | "generated" | "transient" => None,
         _ => Some(false),
     }

@@ -11,10 +11,11 @@ use std::time::Duration;
 use serde_json::{Map, Value};
 
 use crate::contract::row::{Argument, Retry, Row, Shape};
-use crate::events::{Fault, Kind};
+use crate::events::Fault;
 use crate::remote::{Change, RunOptions};
 use crate::system::accounts::Accounts;
 use crate::transport::BoxFuture;
+use crate::writing::results::Warnings;
 use crate::{Call, Failure, Module, Outcome, PathKind};
 
 /// How long a tool may take: a home may be large.
@@ -138,26 +139,25 @@ impl Module for User {
                 return Err(Failure::new(Fault::Failed, "user: append is True but groups is missing"));
             }
             let desired = tools::DesiredAccount::of(&call)?;
+            let mut work = Work::new(&call, name);
             if let Some(text) = desired.doubts() {
-                (call.say)(Kind::Warning { text: format!("{}: {text}", call.host) })?;
+                work.warnings.add(&call, text.to_owned())?;
             }
             let found = Accounts::of(&call, name, call.text("home"), &desired.group_names()).await?;
             if call.text("seuser").is_some() && !found.selinux {
-                let text = format!("{}: `seuser` has no effect, since the host does not use SELinux", call.host);
-                (call.say)(Kind::Warning { text })?;
+                work.warnings.add(&call, "`seuser` has no effect, since the host does not use SELinux".to_owned())?;
             }
             let absent = call.text("state") == Some("absent");
             // As in Ansible: a check run says no more about an account that would be created or removed.
             if call.change.is_none() && found.account.is_some() == absent {
-                return Ok(Outcome { changed: true, ..Outcome::default() });
+                return work.warnings.attach(Ok(Outcome { changed: true, ..Outcome::default() }));
             }
-            let mut work = Work::new(&call, name);
             if absent {
                 work.remove(&found).await?;
             } else {
                 work.establish(&found, &desired).await?;
             }
-            Ok(work.outcome())
+            std::mem::take(&mut work.warnings).attach(Ok(work.outcome()))
         })
     }
 
@@ -175,6 +175,7 @@ struct Work<'a> {
     stdout: String,
     stderr: String,
     result: Map<String, Value>,
+    warnings: Warnings,
 }
 
 impl<'a> Work<'a> {
@@ -182,7 +183,15 @@ impl<'a> Work<'a> {
         let mut result = Map::new();
         result.insert("name".to_owned(), Value::from(name));
         result.insert("state".to_owned(), Value::from(call.text("state")));
-        Self { call, name, changed: false, stdout: String::new(), stderr: String::new(), result }
+        Self {
+            call,
+            name,
+            changed: false,
+            stdout: String::new(),
+            stderr: String::new(),
+            result,
+            warnings: Warnings::default(),
+        }
     }
 
     fn note(&mut self, key: &str, value: impl Into<Value>) {

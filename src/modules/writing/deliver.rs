@@ -387,6 +387,9 @@ async fn place(
             let msg = format!("Destination directory {} does not exist", order.dest.parent());
             return Err(worded(msg, json!({ "dest": order.dest.as_str() })));
         }
+        Err(failure) if order.is_single(call) && failure.msg.contains("Permission denied") => {
+            return Err(failure.registered_as(format!("Destination {} not writable", order.dest.parent())));
+        }
         placed => placed?,
     };
     labels.settle(call, &[order.dest.to_string()], &mut Vec::new()).await?;
@@ -500,7 +503,7 @@ async fn validate(
         return Err(Failure::new(Fault::Failed, format!("Invalid command syntax: unclosed quote in `{command}`")));
     };
     let ran = with_draft(change, order, attributes.mode.unwrap_or(0o600), |draft| async move {
-        let words: Vec<String> = words.iter().map(|word| word.replace("%s", draft.as_str())).collect();
+        let words: Vec<String> = words.iter().map(|word| with_path(word, &draft)).collect();
         change.run(&words, RunOptions { alone: true, ..RunOptions::default() }).await
     });
     let ran = ran.await?;
@@ -513,7 +516,16 @@ async fn validate(
     result.insert("stdout".to_owned(), text(&ran.stdout));
     result.insert("stderr".to_owned(), text(&ran.stderr));
     let what = format!("failed to validate: {}\nnothing was changed", ran.words());
-    Err(Failure::on(Fault::Failed, call.host, what).with(result))
+    let msg = match order.is_single(call) {
+        true => "failed to validate".to_owned(),
+        false => format!("failed to validate: rc:{} error:{}", ran.rc, String::from_utf8_lossy(&ran.stderr)),
+    };
+    Err(Failure::on(Fault::Failed, call.host, what).with(result).registered_as(msg))
+}
+
+/// Replaces `%s` in a word by the path, and `%%` by `%`.
+fn with_path(word: &str, path: &RemotePath) -> String {
+    word.split("%%").map(|part| part.replace("%s", path.as_str())).collect::<Vec<_>>().join("%")
 }
 
 /// Keeps a copy of the file under Ansible's name for a backup, which has the time in it, and returns that name.

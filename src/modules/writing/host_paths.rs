@@ -204,7 +204,10 @@ impl GivenPaths {
         }
         let result = match &mut answer {
             Ok(outcome) => &mut outcome.result,
-            Err(failure) => &mut failure.result,
+            Err(failure) => {
+                self.restore_text(&mut failure.msg);
+                &mut failure.result
+            }
         };
         for (key, value) in result {
             match (key.as_str(), value) {
@@ -212,7 +215,7 @@ impl GivenPaths {
                 (key, Value::String(text))
                     if key == "msg" || (key == "stdout" && text.starts_with("skipped, since ")) =>
                 {
-                    self.0.iter().for_each(|path| *text = text.replace(&path.absolute, &path.given));
+                    self.restore_text(text);
                 }
                 ("stat", stat) => self.restore_in(stat),
                 ("files", Value::Array(files)) => files.iter_mut().for_each(|file| self.restore_found(file)),
@@ -220,6 +223,10 @@ impl GivenPaths {
             }
         }
         answer
+    }
+
+    fn restore_text(&self, text: &mut String) {
+        self.0.iter().for_each(|path| *text = text.replace(&path.absolute, &path.given));
     }
 
     fn restore_in(&self, described: &mut Value) {

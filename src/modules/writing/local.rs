@@ -36,7 +36,8 @@ pub(crate) fn find_from_here(playbook_dir: &Path, name: &str) -> Result<PathBuf,
 }
 
 fn first(name: &str, tried: &[PathBuf]) -> Result<PathBuf, String> {
-    tried.iter().find(|path| path.exists()).cloned().ok_or_else(|| not_found(name, tried))
+    // An empty name would lead to the folder itself.
+    tried.iter().find(|path| !name.is_empty() && path.exists()).cloned().ok_or_else(|| not_found(name, tried))
 }
 
 fn not_found(name: &str, tried: &[PathBuf]) -> String {

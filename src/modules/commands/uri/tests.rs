@@ -61,7 +61,7 @@ async fn a_status_that_was_not_expected_fails_with_its_body() {
     let (port, _) = listen(|_| reply("404 Not Found", "text/plain", "nothing here")).await;
     let bench = Bench::new();
     let failure = bench.fails(&ROW, &format!("{{url: 'http://127.0.0.1:{port}/'}}")).await;
-    assert!(failure.msg.contains("status code was 404 and not [200]"), "{}", failure.msg);
+    assert!(failure.msg.contains("Status code was 404 and not [200]"), "{}", failure.msg);
     assert_eq!((&failure.result["status"], &failure.result["content"]), (&json!(404), &json!("nothing here")));
     bench.ok(&ROW, &format!("{{url: 'http://127.0.0.1:{port}/', status_code: '200,404'}}")).await;
     bench.ok(&ROW, &format!("{{url: 'http://127.0.0.1:{port}/', status_code: [200, 404]}}")).await;

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::Failure;
-use crate::events::{Fault, Kind};
+use crate::events::Fault;
 use crate::remote::RunOptions;
 use crate::system::accounts::Account;
 
@@ -49,7 +49,7 @@ pub(super) async fn establish(work: &mut Work<'_>, account: &Account) -> Result<
     let force = call.flag("force");
     if let Some(old) = &old {
         let what = if force { "is replaced" } else { "exists already, so no SSH key is created; `force` replaces it" };
-        (call.say)(Kind::Warning { text: format!("{}: {old} {what}", call.host) })?;
+        work.warnings.add(call, format!("{old} {what}"))?;
     }
     if old.is_none() || force {
         work.changed = true;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::events::Fault;
+use crate::playbook::template::text_of;
 use crate::system::accounts::Accounts;
 use crate::{Call, Failure};
 
@@ -15,7 +16,7 @@ const DAY: i64 = 86_400;
 pub(super) struct DesiredAccount<'a> {
     call: &'a Call<'a>,
     name: &'a str,
-    groups: Option<Vec<&'a str>>,
+    groups: Option<Vec<String>>,
     /// The day on which it expires; negative if never.
     expires: Option<i64>,
 }
@@ -23,16 +24,18 @@ pub(super) struct DesiredAccount<'a> {
 impl<'a> DesiredAccount<'a> {
     pub(super) fn of(call: &'a Call<'a>) -> Result<Self, Failure> {
         let groups = call.args.get("groups").and_then(Value::as_array);
-        let names = |all: &'a Vec<Value>| {
-            all.iter().filter_map(Value::as_str).map(str::trim).filter(|name| !name.is_empty()).collect()
-        };
         let expires = match call.args.get("expires") {
             None => None,
             Some(value) => Some(day(value).ok_or_else(|| {
                 Failure::new(Fault::Failed, format!("user: `expires` must be seconds since 1970, not {value}"))
             })?),
         };
-        Ok(Self { call, name: call.text("name").unwrap_or_default(), groups: groups.map(names), expires })
+        Ok(Self {
+            call,
+            name: call.text("name").unwrap_or_default(),
+            groups: groups.map(|groups| names(groups)),
+            expires,
+        })
     }
 
     fn int(&self, name: &str) -> Option<i64> {
@@ -40,16 +43,16 @@ impl<'a> DesiredAccount<'a> {
     }
 
     /// The groups that must exist, and the one that may have the account's name.
-    pub(super) fn group_names(&self) -> Vec<&'a str> {
+    pub(super) fn group_names(&self) -> Vec<&str> {
         let own = [self.name].into_iter().chain(self.call.text("group"));
-        own.chain(self.groups.iter().flatten().copied()).collect()
+        own.chain(self.groups.iter().flatten().map(String::as_str)).collect()
     }
 
     /// What looks wrong but is not refused.
     pub(super) fn doubts(&self) -> Option<&'static str> {
         let password = self.call.text("password").filter(|password| !password.is_empty())?;
         (!is_hash(password)).then_some(
-            "the password does not look like a hash; `password` must be the hash, as the filter `password_hash` makes it",
+            "The input password appears not to have been hashed; `password` must be the hash, as the filter `password_hash` makes it",
         )
     }
 
@@ -78,7 +81,7 @@ impl<'a> DesiredAccount<'a> {
             // useradd would fail to create a group of that name.
             argv.flag("-N", found.group(self.name).is_some());
         }
-        let groups: BTreeSet<&str> = self.groups.iter().flatten().copied().collect();
+        let groups: BTreeSet<&str> = self.groups.iter().flatten().map(String::as_str).collect();
         groups.iter().try_for_each(|name| self.check_group(found, name))?;
         if !groups.is_empty() {
             argv.option("-G", groups.into_iter().collect::<Vec<_>>().join(","));
@@ -217,6 +220,12 @@ impl<'a> DesiredAccount<'a> {
     }
 }
 
+/// Returns the groups in a list. An item may be a number, or several names with commas between them.
+fn names(groups: &[Value]) -> Vec<String> {
+    let all = groups.iter().filter(|group| !group.is_null()).map(text_of).collect::<Vec<_>>().join(",");
+    all.split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect()
+}
+
 /// A command line.
 struct Words(Vec<String>);
 
@@ -278,6 +287,11 @@ fn is_hash(password: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_group_may_be_a_number_or_one_of_several_in_an_item() {
+        assert_eq!(names(&[Value::from(20), Value::from("a, b"), Value::from("")]), ["20", "a", "b"]);
+    }
 
     #[test]
     fn hashes_and_days_are_recognized() {
