@@ -80,7 +80,7 @@ impl Module for Script {
             let line = line(&call)?;
             let wrong = |what: String| Failure::on(Fault::Failed, call.host, format!("script: {what}"));
             let (name, rest) = first_word(&line).ok_or_else(|| wrong(format!("unclosed quote in `{line}`")))?;
-            let source = local::find(call.playbook_dir, "files", &name)?;
+            let source = local::find(call.playbook_dir, "files", &name).map_err(Failure::unjudged)?;
             let content = copy::source(&call, &source, true).await?;
             let text = text_of(&content, &source).await;
             call.fleet.may_run(&Stops::Unknown, crate::Script { text: &text, folder: call.text("chdir") }).await?;

@@ -109,7 +109,7 @@ impl Module for Copy {
                 remote(&call, &wanted, &mut diff).await?
             } else {
                 let name = call.text("src").unwrap_or_default();
-                let path = local::find(call.playbook_dir, "files", name)?;
+                let path = local::find(call.playbook_dir, "files", name).map_err(Failure::unjudged)?;
                 if path.is_dir() {
                     folder(&call, &wanted, &path, name.ends_with('/'), &mut diff).await?
                 } else {

@@ -154,7 +154,7 @@ impl Source {
             if src.contains("://") {
                 return Err(wrong("src can only be a URL with `remote_src: yes`".to_owned()));
             }
-            let path = local::find(call.playbook_dir, "files", src)?;
+            let path = local::find(call.playbook_dir, "files", src).map_err(Failure::unjudged)?;
             let content = copy::source(call, &path, call.flag("decrypt")).await?;
             return Ok(Self::Here { content, path, _file: None });
         }
