@@ -60,6 +60,8 @@ pub(super) struct World {
     pub(super) described: bool,
     /// Whether the members run in containers, whose stops pass no gate.
     pub(super) contained: bool,
+    /// Whether the login has scripts of its own with the names of system programs.
+    pub(super) shadows: bool,
     /// Whether no gate can be set up.
     pub(super) full: bool,
     /// Whether another program restarts the next member when the first one stops.
@@ -236,6 +238,7 @@ impl Cluster {
                 let sections = [Some(format!("host {boot} 0 {system}")), shutdown, left].into_iter().flatten();
                 sections.map(|section| format!("\n{}{section}\n", args.first().unwrap())).collect()
             }),
+            "read the scripts of a command" if self.world().shadows => "/opt/tools/renew\n".to_owned(),
             "cancel the scheduled shutdown" => {
                 self.of(host, |member| member.scheduled.take().map(|_| String::new())).unwrap()
             }

@@ -164,6 +164,12 @@ async fn a_program_that_only_reads_needs_no_gate_and_no_look_for_later_stops() {
         let asked = cluster.world().members.values().filter(|member| member.looks > 0).count();
         assert_eq!(asked, gates, "{task}");
     }
+    for (task, gates) in [("{command: sync}", 3), ("{command: /bin/sync}", 0)] {
+        let cluster = Cluster::new();
+        cluster.world().shadows = true;
+        assert_eq!(cluster.play(&format!("- hosts: g\n  tasks:\n  - {task}\n"), |_| {}).await, 0, "{task}");
+        assert_eq!(cluster.world().gates, gates, "{task}");
+    }
 }
 
 #[tokio::test]

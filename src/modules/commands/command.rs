@@ -143,18 +143,13 @@ pub(crate) async fn perform(call: Call<'_>, shown: Value, what: What) -> Result<
     };
     let own_shell = matches!(&what, What::Shell(_, Some(shell)) if !stops::is_of_system(shell));
     let plainly = plainly.with_variables(own_shell || call.probe.host().has_variables());
-    if plainly == stops::Plainly::Nothing {
-        call.fleet.only_reads();
-    }
-    for stops in plainly.stops() {
-        let line = match &what {
-            What::Program(argv) => shlex::try_join(argv.iter().map(String::as_str)).unwrap_or_default(),
-            What::Shell(line, _) => line.clone(),
-        };
-        // The input may be a script too.
-        let text = format!("{line}\n{}", call.text("stdin").unwrap_or_default());
-        call.fleet.may_run(&stops, Script { text: &text, folder: call.text("chdir") }).await?;
-    }
+    let line = match &what {
+        What::Program(argv) => shlex::try_join(argv.iter().map(String::as_str)).unwrap_or_default(),
+        What::Shell(line, _) => line.clone(),
+    };
+    // The input may be a script too.
+    let text = format!("{line}\n{}", call.text("stdin").unwrap_or_default());
+    plainly.announce(call.fleet, Script { text: &text, folder: call.text("chdir") }).await?;
     let Some(change) = call.change.as_ref() else {
         let reason = "Command would have run if not in check mode";
         let mut result = result(shown, 0, "", "");

@@ -53,12 +53,7 @@ impl Module for Raw {
             let executable = call.text("executable").filter(|shell| !shell.is_empty());
             let own_shell = executable.is_some_and(|shell| !stops::is_of_system(shell));
             let plainly = stops::by_line(&line).with_variables(own_shell || call.probe.host().has_variables());
-            if plainly == stops::Plainly::Nothing {
-                call.fleet.only_reads();
-            }
-            for stops in plainly.stops() {
-                call.fleet.may_run(&stops, Script { text: &line, folder: None }).await?;
-            }
+            plainly.announce(call.fleet, Script { text: &line, folder: None }).await?;
             let Some(change) = &call.change else { return Ok(Outcome::default()) };
             let options = RunOptions { deadline: Some(LONGEST), alone: true, ..RunOptions::default() };
             let ran = change.shell(&line, executable, options).await?;

@@ -5,7 +5,7 @@ mod effects;
 mod files;
 mod sudo;
 
-use crate::Stops;
+use crate::{Failure, Fleet, Script, Stops};
 
 #[doc(hidden)]
 pub use effects::Effects;
@@ -97,6 +97,14 @@ impl Plainly {
         if has_some && self == Self::Nothing { Self::Unknown } else { self }
     }
 
+    /// Says what a command stops, or that it only reads, and returns when it may run.
+    pub(crate) async fn announce(&self, fleet: &dyn Fleet, script: Script<'_>) -> Result<(), Failure> {
+        match self.stops().first() {
+            Some(stops) => fleet.may_run(stops, script).await,
+            None => fleet.may_read(&found_by_path(script.text), script).await,
+        }
+    }
+
     /// Returns the requests for permission to stop these.
     pub(crate) fn stops(&self) -> Vec<Stops<'_>> {
         match self {
@@ -153,6 +161,12 @@ pub(crate) fn is_of_system(program: &str) -> bool {
 fn is_harmless(program: &str) -> bool {
     let name = SYSTEM.iter().find_map(|folder| program.strip_prefix(folder)).unwrap_or(program);
     HARMLESS.contains(&name)
+}
+
+/// Returns the words of a text that name a program which only reads, and that the login's `PATH` may lead elsewhere.
+fn found_by_path(text: &str) -> Vec<&'static str> {
+    let words = text.split(|c: char| c.is_whitespace() || "|'\"".contains(c));
+    words.filter_map(|word| HARMLESS.into_iter().find(|name| *name == word)).collect()
 }
 
 /// Returns what a shell's command line stops; known only if it is a single command with plain words, or a pipe of such commands that only read.

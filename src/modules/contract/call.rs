@@ -193,8 +193,12 @@ pub trait Fleet: Send + Sync {
         self.may_stop(what)
     }
 
-    /// Says that this call only reads, even if it reports a change, as every command does. The host is then not asked what the call has left.
-    fn only_reads(&self) {}
+    /// Says that a command only reads, although it reports a change, unless the host has scripts of its own with the names of these programs.
+    #[doc(hidden)]
+    fn may_read<'a>(&'a self, programs: &'a [&'a str], script: Script<'a>) -> BoxFuture<'a, Result<(), Failure>> {
+        let _ = (programs, script);
+        Box::pin(std::future::ready(Ok(())))
+    }
 
     /// Whether a shutdown of the host waits for its turn, so that it is not in the way of other members' stops. `scheduled` asks about a shutdown that
     /// has not started.

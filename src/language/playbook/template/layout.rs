@@ -57,7 +57,8 @@ impl Layout {
         let Some(rest) = text.strip_prefix(HEADER) else { return Ok((layout, text)) };
         let (options, body) = rest.split_once('\n').unwrap_or((rest, ""));
         for option in options.split(',').map(str::trim).filter(|option| !option.is_empty()) {
-            let (name, value) = option.split_once(':').unwrap_or((option, ""));
+            let lacks = || format!("Missing key-value separator in `#jinja2:`: write `name: value`, not `{option}`");
+            let (name, value) = option.split_once(':').ok_or_else(lacks)?;
             let value = value.trim();
             let value = if value == "None" { "" } else { value.trim_matches(['\'', '"']) };
             layout.set(name.trim(), value)?;

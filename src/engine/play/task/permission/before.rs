@@ -1,5 +1,7 @@
 //! Before a module stops anything: gates are set up, and the guard is asked about all that no gate would hold.
 
+use std::sync::atomic::Ordering;
+
 use serde_json::{Map, Value};
 
 use crate::engine::cluster::asker::Asker;
@@ -78,6 +80,21 @@ impl CallFleet<'_> {
         let mut effects = Effects::default();
         effects.written.push(path);
         Box::pin(self.ask(&Stops::Unknown, effects, Script::default())).await
+    }
+
+    /// Lets a command run that only reads. A script in the login's `PATH` that has the name of one of its programs is guarded like any other.
+    pub(super) async fn ask_to_read(&self, programs: &[&str], script: Script<'_>) -> Result<(), Failure> {
+        let mut own = String::new();
+        if let Some(asker) = self.asker().filter(|_| !programs.is_empty())
+            && asker.found(self.on).await.is_ok_and(|found| found.has_members())
+        {
+            own = asker.acting().reach(self.on).await?.scripts("/", programs).await?;
+        }
+        if own.is_empty() {
+            self.only_reads.store(true, Ordering::Relaxed);
+            return Ok(());
+        }
+        self.may_run(&Stops::Unknown, Script { text: &format!("{}\n{own}", script.text), ..script }).await
     }
 
     /// Returns when the module may go on.

@@ -339,7 +339,7 @@ impl Fleet for CallFleet<'_> {
         Box::pin(self.ask(what, Effects::default(), script))
     }
 
-    fn only_reads(&self) {
-        self.only_reads.store(true, Ordering::Relaxed);
+    fn may_read<'a>(&'a self, programs: &'a [&'a str], script: Script<'a>) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(self.ask_to_read(programs, script))
     }
 }
