@@ -46,7 +46,7 @@ fn files_are_written_whole_and_without_secrets() {
     assert!(junit.contains("failures=\"1\"") && junit.ends_with("</testsuites>\n"), "{junit}");
     assert!(!page.contains("hunter2") && !junit.contains("hunter2"));
     assert_eq!(code(&quorate.run(&["report", "last", "--html", "new/folder/run.html"])), 0);
-    assert_eq!(read(&quorate, "new/folder/run.html"), page);
+    assert_eq!(without_time_of_making(&read(&quorate, "new/folder/run.html")), without_time_of_making(&page));
     let refused = quorate.run(&["report", "last", "--html", "run.xml/run.html"]);
     assert_eq!(code(&refused), 7, "{}", stderr(&refused));
     assert!(stderr(&refused).contains("run.xml/run.html was not written"), "{}", stderr(&refused));
@@ -71,6 +71,14 @@ fn old_runs_go_when_a_new_one_starts() {
     assert_eq!(count(&[]), 2);
     assert_eq!(count(&["--keep-runs", "1"]), 3);
     assert_eq!(count(&["--keep-runs", "1", "--keep-days", "0"]), 2);
+}
+
+/// Returns a page without the minute in which it was made, which is the only part that may differ between two pages of a run.
+fn without_time_of_making(page: &str) -> String {
+    let (before, rest) = page.split_once("page made ").unwrap();
+    let (time, after) = rest.split_once('<').unwrap();
+    jiff::Timestamp::strptime("%Y-%m-%d %H:%M %:z", time).unwrap();
+    format!("{before}{after}")
 }
 
 fn read(quorate: &Quorate, name: &str) -> String {
