@@ -418,20 +418,28 @@ fn a_partial_run_id_is_refused_before_any_host_is_contacted() {
 }
 
 #[test]
-fn a_run_without_hosts_is_an_input_error() {
+fn a_run_without_hosts_is_refused_if_that_is_surely_a_mistake() {
     let quorate = Quorate::new();
     let play = "- hosts: one\n  connection: local\n  tasks: [ping: ]\n";
     quorate.file("inv.ini", "[one]\nh1\n[other]\nh2\n").file("p.yml", play).file("q.yml", &play.replace("one", "gg"));
     for line in [
         &["run", "p.yml", "-i", "inv.ini", "--limit", "h2"][..],
-        &["run", "q.yml", "-i", "inv.ini"],
-        &["exec", "gg", "-i", "inv.ini", "--", "true"],
+        &["run", "q.yml", "-i", "inv.ini", "--strict"],
+        &["run", "q.yml", "-i", "inv.ini", "--job", "night"],
+        &["exec", "one", "-i", "inv.ini", "--limit", "h2", "--", "true"],
         &["etcd", "status", "-i", "inv.ini", "--group", "gg"],
     ] {
         let output = quorate.run(line);
         assert_eq!(code(&output), 5, "{line:?}: {}", stdout(&output));
         assert!(stderr(&output).contains("no hosts to run on"), "{line:?}: {}", stderr(&output));
     }
+    for line in
+        ["run q.yml -i inv.ini", "run q.yml -i inv.ini -l h2", "plan q.yml -i inv.ini", "exec gg -i inv.ini -- true"]
+    {
+        assert!(stderr(&quorate.ending(0, line)).contains("[WARNING]: no hosts to run on"), "{line}");
+    }
+    quorate.file("rolling.yml", "- {hosts: gg, rolling: {guard: etcd}, tasks: [ping: ]}\n");
+    assert!(stderr(&quorate.ending(5, "run rolling.yml -i inv.ini")).contains("no hosts to run on"));
     // A play without hosts is skipped if another play has some.
     quorate.file("both.yml", &format!("{}{play}", play.replace("one", "gg")));
     assert_eq!(code(&quorate.run(&["run", "both.yml", "-i", "inv.ini"])), 0);

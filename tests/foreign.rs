@@ -62,6 +62,40 @@ fn a_filter_of_the_playbook_works_while_ansible_cfg_is_ignored() {
     assert!(ran.status.success(), "{ran:?}");
 }
 
+/// Returns a vars plugin that gives what this expression makes of `entities[0]`, which it calls `one`.
+fn vars_plugin(variables: &str) -> String {
+    format!(
+        "from ansible.plugins.vars import BaseVarsPlugin
+class VarsModule(BaseVarsPlugin):
+    def get_vars(self, loader, path, entities):
+        one = entities[0]
+        return {variables}
+"
+    )
+}
+
+#[test]
+fn vars_plugins_give_variables_below_those_of_files() {
+    let play = "- hosts: localhost
+  gather_facts: false
+  roles: [r]
+  tasks:
+    - assert: {that: [own == 'localhost', both == 'file', of_role == 1]}
+    - add_host: {name: late, groups: web}
+    - assert: {that: [hostvars.late.own == 'late', hostvars.late.of_web]}
+";
+    verbose(&[
+        ("pb.yml", play),
+        ("group_vars/all.yml", "both: file\n"),
+        (
+            "vars_plugins/own.py",
+            &vars_plugin("{'all': {'both': 'plugin'}, 'web': {'of_web': True}}.get(one.name, {'own': one.name})"),
+        ),
+        ("roles/r/vars_plugins/of_role.py", &vars_plugin("{'of_role': 1}")),
+        ("roles/r/tasks/main.yml", ""),
+    ]);
+}
+
 /// Runs `pb.yml` of these files on this machine, with `-v`, and returns all that it prints and records.
 fn verbose(files: &[(&str, &str)]) -> String {
     let folder = tempfile::tempdir().unwrap();

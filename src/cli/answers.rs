@@ -16,7 +16,7 @@ use super::{console, runtime};
 use crate::events::{Event, Fault, Kind, Sink, SinkError, Status};
 use crate::inventory::Source;
 use crate::modules::NOT_ASKED;
-use crate::report::{escaped_line, harmless};
+use crate::report::harmless;
 
 /// The answer of one host.
 #[derive(Clone, Debug)]
@@ -136,7 +136,7 @@ pub(super) fn asked(
         options.may_lack_variables = true;
     })?;
     for warning in run.warnings() {
-        console::say(&format!("[WARNING]: {}", escaped_line(warning)));
+        console::warn(warning);
     }
     let passwords = add_passwords(passwords::read(connection)?)?;
     let answers = Answers::default();
@@ -144,7 +144,7 @@ pub(super) fn asked(
     let sinks = Sinks { vital: Box::new(answers.clone()), readers: Vec::new(), reasons: Reasons::OnStandardError };
     let exit = runtime::perform(&run, &state, &connector, passwords, interrupt, sinks);
     for notice in connector.accepted_keys() {
-        console::say(&format!("[WARNING]: {}", escaped_line(&notice)));
+        console::warn(&notice);
     }
     let mut asked = std::mem::take(&mut *answers.asked());
     asked.exit = Some(exit);

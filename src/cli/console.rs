@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::exit::Exit;
 use crate::events::Fault;
-use crate::report::escaped;
+use crate::report::{escaped, escaped_line};
 
 /// Maximum time to wait for the reader of a line, which is also how long a run waits at its end for the readers of its output.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -97,6 +97,11 @@ pub(super) fn say(text: &str) {
     if std::thread::Builder::new().spawn(write).is_ok() {
         let _ = done.recv_timeout(PATIENCE);
     }
+}
+
+/// Prints a warning of one line on standard error.
+pub(super) fn warn(text: &str) {
+    say(&format!("[WARNING]: {}", escaped_line(text)));
 }
 
 /// Whether standard error is a terminal.

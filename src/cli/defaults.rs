@@ -50,7 +50,7 @@ pub(super) struct Defaults {
     pub(super) retry_folder: Option<PathBuf>,
     /// `fact_caching` and the settings that go with it
     pub(super) cache: CacheSettings,
-    /// `become_method`, `become_exe` and `become_flags`
+    /// `become_method`, and the settings of sudo and su
     pub(super) r#become: BecomeSettings,
     /// The opposite of `host_key_checking`
     pub(super) accepts_new_keys: bool,
@@ -58,10 +58,6 @@ pub(super) struct Defaults {
     pub(super) allows_missing_handlers: bool,
     /// `transport`, unless it is SSH
     pub(super) connection: Option<String>,
-    /// `become_user` with sudo
-    pub(super) sudo_user: Option<String>,
-    /// `become_user` with su
-    pub(super) su_user: Option<String>,
     /// `task_timeout`; 0 means none
     pub(super) task_timeout: u32,
     /// `home`, below which roles and collections are installed
@@ -76,6 +72,8 @@ pub(super) struct Defaults {
     pub(super) hides_facts: bool,
     /// Settings that Ansible also takes as variables: the name of the variable, and its value
     pub(super) variables: Vec<(&'static str, String)>,
+    /// `pipelining`, which only changes the variable of that name
+    pub(super) pipelining: bool,
     /// `module_name`, for `exec`
     pub(super) module: Option<String>,
     /// `module_args`, for `exec`
@@ -95,8 +93,6 @@ pub(super) struct InventorySettings {
     pub(super) sources: Vec<String>,
     /// Whether `-i` names the sources instead.
     pub(super) are_named: bool,
-    /// Whether `any_unparsed_is_failed` is explicitly switched off.
-    pub(super) accepts_missing: bool,
     /// Whether the warning about an empty inventory is switched off.
     pub(super) hides_emptiness: bool,
     /// `playbook_dir`, for commands without a playbook

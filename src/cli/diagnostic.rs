@@ -17,6 +17,9 @@ const AROUND: usize = 200;
 /// Maximum number of problems to show; if the wrong file was given, hundreds do not help.
 const MOST: usize = 20;
 
+/// The first word of every warning, as in Ansible.
+const WARNING: &str = "[WARNING]";
+
 /// Prints the problems on standard error and returns "invalid input".
 pub(super) fn refuse(problems: &[Problem]) -> Exit {
     console::say(&shown(problems, Style::for_terminal(console::error_is_terminal())));
@@ -25,11 +28,17 @@ pub(super) fn refuse(problems: &[Problem]) -> Exit {
 
 /// Prints the findings that do not refuse the run, on standard error. A plan lists them itself.
 pub(super) fn warn(run: &Run) {
-    let style = Style::for_terminal(console::error_is_terminal());
-    for (found, end) in [(run.doubts(), "; the task will fail if it runs"), (run.cautions(), "")] {
-        if !found.is_empty() && run.options.command != "plan" {
-            console::say(&all(found, Level::WARNING, end, style));
-        }
+    if run.options.command != "plan" {
+        warn_of(run.doubts(), "; the task will fail if it runs");
+        warn_of(run.cautions(), "");
+    }
+}
+
+/// Prints problems as warnings on standard error, with this end of each message.
+pub(super) fn warn_of(problems: &[Problem], end: &str) {
+    if !problems.is_empty() {
+        let style = Style::for_terminal(console::error_is_terminal());
+        console::say(&all(problems, Level::WARNING.with_name(WARNING), end, style));
     }
 }
 
@@ -45,7 +54,7 @@ fn all(problems: &[Problem], level: Level<'static>, end: &str, style: Style) -> 
     let mut text: Vec<String> =
         alike.iter().take(MOST).map(|(first, more)| one(first, more, &level, end, &renderer)).collect();
     if alike.len() > MOST {
-        let word = if level == Level::ERROR { "error" } else { "warning" };
+        let word = if level == Level::ERROR { "error" } else { WARNING };
         text.push(format!("{word}: {} more problems", alike.len() - MOST));
     }
     text.join("\n\n") + "\n"

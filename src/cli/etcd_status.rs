@@ -179,7 +179,7 @@ fn show(asked: &Asked, json: bool, certificate_days: Option<u32>) -> Exit {
     let soon = ending(&rows, certificate_days.unwrap_or(WARN_DAYS));
     asked.answer(&text, || {
         for what in &soon {
-            console::say(&format!("[WARNING]: {}", escaped_line(what)));
+            console::warn(what);
         }
         match verdict(&rows) {
             Exit::DONE if certificate_days.is_some() && !soon.is_empty() => Fault::CertificateEnds.into(),

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use super::arguments::{AdHoc, Exec as Arguments};
 use super::exit::Exit;
+use super::inventories::Reader;
 use super::prepare::OneTask;
 use super::signals::Signals;
 use super::sinks::{self, Reasons, Sinks};
@@ -28,8 +29,9 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
 fn list_hosts(arguments: &Arguments) -> Result<Exit, Exit> {
     let connection = &arguments.connection;
     let play = Source::new("<command line>", format!("- hosts: {}\n", quoted(&arguments.pattern)));
-    let playbook = inputs::playbook(&play, connection, &inputs::search(connection, &play.name, &play, Vec::new()));
-    let inventory = inventories::read(connection, &playbook, None)?;
+    let search = inputs::search(connection, &play.name, &play, Vec::new());
+    let playbook = &inputs::playbook(&play, connection, &search);
+    let inventory = inventories::read(connection, Reader { playbook, folder: None, ansible: &search.ansible })?;
     let mut warnings = Vec::new();
     let limit = Limit::from_text(arguments.ad_hoc.limit.as_deref().unwrap_or_default(), &inventory, &mut warnings);
     let hosts =

@@ -10,7 +10,9 @@ use super::exit::Exit;
 use super::{diagnostic, inventories, playbooks, secret};
 use crate::ansible::Ansible;
 use crate::events::Fault;
-use crate::inventory::{Entry, Node, NodeValue, Place, Problem, Rules, ScalarStyle, Source, Vault, text_of};
+use crate::inventory::{
+    Entry, Node, NodeValue, Place, Problem, Rules, ScalarStyle, Source, Vault, text_of, with_line_feeds,
+};
 use crate::playbook::{Parser, Playbook, Search, Shipped};
 
 /// Maximum size of a playbook: playbooks are written by hand, so a file above 16 MiB is something else.
@@ -34,7 +36,9 @@ pub(super) fn source(path: &Path, vault: &Vault) -> Result<Arc<Source>, Exit> {
         return Err(wrong(&"larger than 16 MiB"));
     }
     match text_of(bytes) {
-        Ok(text) => vault.source(Source::new(path, text)).map_err(|problem| diagnostic::refuse(&[problem])),
+        Ok(text) => {
+            vault.source(Source::new(path, with_line_feeds(text))).map_err(|problem| diagnostic::refuse(&[problem]))
+        }
         Err(error) => {
             let at = error.utf8_error().valid_up_to();
             Err(wrong(&format!("not UTF-8: first invalid byte at {at}")))
@@ -84,11 +88,13 @@ fn number_setting(number: u32) -> Node {
 
 /// Returns the settings that tasks see as variables.
 pub(super) fn setting_variables(connection: &Connection) -> Vec<Entry> {
-    let entry = |(name, text): &(&str, String)| {
-        let value = text_setting(text);
-        Entry { key: (*name).to_owned(), key_place: value.place.clone(), value }
-    };
-    connection.defaults.variables.iter().map(entry).collect()
+    let defaults = &connection.defaults;
+    let texts = defaults.variables.iter().map(|(name, text)| (*name, text_setting(text)));
+    let pipelining = defaults.pipelining.then(|| ("ansible_pipelining", setting("pipelining", NodeValue::Bool(true))));
+    texts
+        .chain(pipelining)
+        .map(|(name, value)| Entry { key: name.to_owned(), key_place: value.place.clone(), value })
+        .collect()
 }
 
 fn text_setting(text: &str) -> Node {

@@ -11,41 +11,50 @@ use super::exit::Exit;
 use super::{diagnostic, playbooks};
 use crate::ansible::Ansible;
 use crate::events::Fault;
-use crate::inventory::{Inventory, InventoryError, Rules, Sources, Warning, is_encrypted, is_host_list, written_path};
+use crate::inventory::{Inventory, InventoryError, Rules, Sources, Warning, is_encrypted, written_path};
 use crate::playbook::Playbook;
-use crate::report::escaped_line;
 
 const HOW_TO_NAME: &str = "use `-i INVENTORY`, or set `inventory = …` under `[defaults]` in ansible.cfg";
 
 /// An inventory, and what may not be intended in it.
 type Loaded = (Inventory, Vec<Warning>);
 
+/// A playbook that needs an inventory.
+#[derive(Clone, Copy)]
+pub(super) struct Reader<'r> {
+    pub(super) playbook: &'r Playbook,
+    /// The folder with its `group_vars` and `host_vars`.
+    pub(super) folder: Option<&'r Path>,
+    /// The ansible-core that knows the plugins of its roles.
+    pub(super) ansible: &'r Ansible,
+}
+
 /// The inventory of playbooks that are only checked: those in the same folder share it.
 #[derive(Default)]
 pub(super) struct Inventories(Mutex<Option<(PathBuf, Arc<Loaded>)>>);
 
 impl Inventories {
-    /// Returns the inventory for a playbook in that folder, and prints its warnings.
-    pub(super) fn of(&self, connection: &Connection, playbook: &Playbook, folder: &Path) -> Result<Inventory, Exit> {
-        if is_for_clusters(playbook) {
-            return read(connection, playbook, Some(folder));
-        }
+    /// Returns the inventory for a playbook, and prints its warnings.
+    pub(super) fn of(&self, connection: &Connection, reader: Reader<'_>) -> Result<Inventory, Exit> {
+        let is_usual = !is_for_clusters(reader.playbook) && reader.ansible.folders_with_vars_plugins().is_empty();
+        let Some(folder) = reader.folder.filter(|_| is_usual) else { return read(connection, reader) };
         let known = self.0.lock().as_ref().filter(|(known, _)| known == folder).map(|(_, known)| Arc::clone(known));
         let loaded = match known {
             Some(known) => known,
             None => {
-                let loaded = Arc::new(load(connection, Some(folder), false)?);
+                let ansible = &Ansible::of(connection.ansible_python.clone(), folder);
+                let loaded = Arc::new(load(connection, Reader { ansible, ..reader })?);
                 *self.0.lock() = Some((folder.to_path_buf(), Arc::clone(&loaded)));
                 loaded
             }
         };
-        checked((*loaded).clone(), connection, playbook)
+        checked((*loaded).clone(), connection, reader.playbook)
     }
 }
 
 /// Reads the inventory for a playbook, and prints its warnings.
-pub(super) fn read(connection: &Connection, playbook: &Playbook, folder: Option<&Path>) -> Result<Inventory, Exit> {
-    checked(load(connection, folder, is_for_clusters(playbook))?, connection, playbook)
+pub(super) fn read(connection: &Connection, reader: Reader<'_>) -> Result<Inventory, Exit> {
+    checked(load(connection, reader)?, connection, reader.playbook)
 }
 
 /// Whether the playbook has a rolling play, or one that comes with quorate. There a misspelt `--limit '!etcd2'` could stop the wrong member, so
@@ -54,13 +63,18 @@ fn is_for_clusters(playbook: &Playbook) -> bool {
     playbook.plays.iter().any(playbooks::is_quorates_own)
 }
 
-fn load(connection: &Connection, playbook_dir: Option<&Path>, is_strict: bool) -> Result<Loaded, Exit> {
+/// Whether the command needs all of its sources, and a host to run on.
+pub(super) fn needs_all(connection: &Connection, playbook: &Playbook) -> bool {
+    connection.defaults.is_strict || connection.defaults.is_job || is_for_clusters(playbook)
+}
+
+fn load(connection: &Connection, reader: Reader<'_>) -> Result<Loaded, Exit> {
     let paths: Vec<PathBuf> = connection.inventory.iter().map(|source| path_of(source)).collect();
-    let ansible = Ansible::of(connection.ansible_python.clone(), playbook_dir.unwrap_or(Path::new("")));
-    let sources = Sources { paths: &paths, playbook_dir, vault: connection.vault.vault.clone(), ansible };
+    let (vault, ansible) = (connection.vault.vault.clone(), reader.ansible.clone());
+    let sources = Sources { paths: &paths, playbook_dir: reader.folder, vault, ansible };
     let mut rules = for_plugins(&connection.inventories.rules, &connection.extra_vars, false);
-    rules.skips_missing = true;
-    rules.is_lenient &= !is_strict;
+    rules.skips_unreadable = !needs_all(connection, reader.playbook);
+    rules.is_lenient &= !is_for_clusters(reader.playbook);
     Inventory::from_sources_by(&sources, &rules).map_err(|error| fault(&error))
 }
 
@@ -85,38 +99,47 @@ pub(super) fn for_plugins(rules: &Rules, extra_vars: &[String], flushes_cache: b
 /// Prints the warnings about an inventory, and refuses one that lacks what the playbook needs.
 fn checked(loaded: Loaded, connection: &Connection, playbook: &Playbook) -> Result<Inventory, Exit> {
     let (inventory, warnings) = loaded;
-    warn(warnings);
     let is_here = |pattern: &str| inventory.is_implicit(pattern.trim());
     let needs_hosts = playbook.plays.iter().any(|play| !play.hosts.as_str().is_some_and(is_here));
-    let (set, defaults) = (&connection.inventories, &connection.defaults);
-    let needs_all = defaults.is_strict || defaults.is_job || is_for_clusters(playbook);
-    let paths = connection.inventory.iter().map(|source| path_of(source));
-    for missing in paths.filter(|path| !path.exists() && !is_host_list(path)) {
-        // With a part of the hosts, or without those that were asked for, the run would do half of its work and end with 0.
-        let matters = !inventory.is_empty() || (set.are_named && needs_hosts);
-        let error = InventoryError::missing(&missing);
-        if needs_all || (matters && !set.accepts_missing) {
-            return Err(fault(&error));
-        }
-        warn(vec![Warning { message: error.to_string(), place: None }]);
+    if connection.inventories.are_named && needs_hosts {
+        wrong_path(&inventory).map_or(Ok(()), |error| Err(fault(&error)))?;
     }
+    warn_of_unread(&inventory);
+    warn(warnings);
     if inventory.is_empty() && needs_hosts {
         let what = if connection.inventory.is_empty() { "no inventory given" } else { "the inventory has no hosts" };
-        if needs_all {
+        if needs_all(connection, playbook) {
             return Err(refuse(Fault::Input, &format!("{what}\n  help: {HOW_TO_NAME}")));
         }
-        if !set.hides_emptiness {
-            console::say(&format!("[WARNING]: {what}; only localhost is available, and `all` does not include it"));
+        if !connection.inventories.hides_emptiness {
+            console::warn(&format!("{what}; only localhost is available, and `all` does not include it"));
         }
     }
     Ok(inventory)
+}
+
+/// Returns the error of a source that does not exist, if the inventory has no hosts without it.
+pub(super) fn wrong_path(inventory: &Inventory) -> Option<InventoryError> {
+    let missing = inventory.unread().iter().find(|unread| unread.is_missing && inventory.is_empty())?;
+    Some(InventoryError::missing(&missing.source))
+}
+
+/// Prints a warning for each source that was skipped, as a whole or in part.
+pub(super) fn warn_of_unread(inventory: &Inventory) {
+    for unread in inventory.unread() {
+        match &*unread.error {
+            InventoryError::Text(problems) => diagnostic::warn_of(problems, "; this inventory is not read completely"),
+            error @ InventoryError::File { help: Some(help), .. } => console::warn(&format!("skipped {error}; {help}")),
+            error => console::warn(&format!("skipped {error}")),
+        }
+    }
 }
 
 /// Prints warnings about inventories or variables.
 pub(super) fn warn(warnings: Vec<Warning>) {
     for warning in warnings {
         let place = warning.place.map(|place| format!("{place}: ")).unwrap_or_default();
-        console::say(&format!("[WARNING]: {}", escaped_line(&format!("{place}{}", warning.message))));
+        console::warn(&format!("{place}{}", warning.message));
     }
 }
 

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use self::documents::Documents;
 pub(super) use self::documents::Format;
+use super::inventories::{warn_of_unread, wrong_path};
 use crate::ansible::Ansible;
 use crate::inventory::python::{self, Json};
 use crate::inventory::{
@@ -168,6 +169,8 @@ pub(super) fn show(
     let ansible = Ansible::of(std::env::var_os("QUORATE_ANSIBLE_PYTHON").map(PathBuf::from), playbook_dir);
     let sources = Sources { paths: &options.sources, playbook_dir: Some(playbook_dir), vault: vault.clone(), ansible };
     let (inventory, mut warnings) = Inventory::from_sources_by(&sources, &manner.rules)?;
+    wrong_path(&inventory).map_or(Ok(()), Err)?;
+    warn_of_unread(&inventory);
     let view = View { inventory: &inventory, options, manner };
     let text = match &options.show {
         Show::List => {

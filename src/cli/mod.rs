@@ -21,6 +21,7 @@ mod listing;
 mod lock;
 mod man;
 mod metrics;
+mod needed_hosts;
 mod notes;
 mod passwords;
 mod plan;

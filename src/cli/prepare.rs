@@ -9,11 +9,12 @@ use indexmap::IndexMap;
 use super::arguments::{Connection, Output};
 use super::console::refuse;
 use super::exit::Exit;
+use super::inventories::Reader;
 use super::sinks::journal_fault;
-use super::{diagnostic, inputs, inventories};
+use super::{diagnostic, inputs, inventories, needed_hosts};
 use crate::engine::{Options, Run};
 use crate::events::Fault;
-use crate::inventory::{Place, Problem, Source, is_host_list, looks};
+use crate::inventory::{Place, Source, is_host_list, looks};
 use crate::journal::StateDir;
 use crate::playbook::Search;
 use crate::transport::ConnectError;
@@ -89,7 +90,8 @@ impl OneTask {
             hosts.place = Place::new(&pattern, 0, pattern.text.len());
         }
         let folder = play.name.parent().filter(|folder| !folder.as_os_str().is_empty());
-        let inventory = inventories::read(connection, &playbook, folder)?;
+        let inventory =
+            inventories::read(connection, Reader { playbook: &playbook, folder, ansible: &search.ansible })?;
         let (state, id) = new_run(output)?;
         let mut options = options(what, connection, search, &state, &id)?;
         what.clone_into(&mut options.command);
@@ -99,7 +101,8 @@ impl OneTask {
         set(&mut options);
         let run = Run::prepare(playbook, inventory, options).map_err(|problems| diagnostic::refuse(&problems))?;
         let run = Arc::new(run);
-        require_hosts(&run)?;
+        needed_hosts::require_sources(connection, &run)?;
+        needed_hosts::require_hosts(connection, &run)?;
         let connector = connector(connection, &run, &state)?;
         Ok(Self { run, state, id, connector })
     }
@@ -141,20 +144,6 @@ pub(super) fn connector(connection: &Connection, run: &Run, state: &StateDir) ->
         refuse(Fault::Input, &format!("{detail}\n  on the route to {}", hosts.join(", ")));
     }
     if wrong.is_empty() { Ok(Arc::new(connector)) } else { Err(Fault::Input.into()) }
-}
-
-/// Refuses a run without any hosts: its exit code must not make an operator believe that something was done. If at least one play
-/// has hosts, plays without hosts are skipped, as in Ansible.
-pub(super) fn require_hosts(run: &Run) -> Result<(), Exit> {
-    if run.plays().is_empty() || run.plays().iter().any(|play| !play.hosts.is_empty()) {
-        return Ok(());
-    }
-    if run.options.inventory_sources.is_empty() {
-        return Err(inventories::none_given());
-    }
-    let problems = run.plays().iter().filter_map(|play| play.without_hosts.clone());
-    let problems = problems.map(|why| Problem { message: format!("no hosts to run on: {}", why.message), ..why });
-    Err(diagnostic::refuse(&problems.collect::<Vec<_>>()))
 }
 
 /// Returns what opens the sessions: over SSH, as the command line says.

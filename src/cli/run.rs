@@ -1,5 +1,6 @@
 //! `quorate run`: runs playbooks, one after the other.
 
+use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, stdin};
 use std::path::Path;
 use std::sync::Arc;
@@ -7,12 +8,13 @@ use std::sync::Arc;
 use super::arguments::{Connection, EtcdLogin, Output, Part, Run as Arguments};
 use super::defaults::Defaults;
 use super::exit::Exit;
-use super::inventories::{self, Inventories};
+use super::inventories::{self, Inventories, Reader};
+use super::needed_hosts::{require_hosts, require_sources};
 use super::signals::Signals;
 use super::sinks::{self, Reasons, Sinks};
 use super::{abreast, console, diagnostic, due, inputs, listing, passwords, prepare, prompts, retry, runtime};
 use crate::engine::{Gathering, Options, Run};
-use crate::events::{Fault, Owed, Sink};
+use crate::events::{Counters, Fault, Owed, Sink};
 use crate::inventory::{Entry, Node, NodeValue, Place, ScalarStyle, Source};
 use crate::journal::{Backlog, Left, StateDir};
 use crate::playbook::Search;
@@ -44,6 +46,8 @@ struct Row<'a> {
     resumed: Option<&'a Resumed<'a>>,
     /// What playbooks share that are only checked.
     inventories: Option<&'a Inventories>,
+    /// What the earlier playbooks have counted: each recap includes that, as in Ansible.
+    counted: BTreeMap<String, Counters>,
 }
 
 /// Runs the playbooks until one fails.
@@ -54,20 +58,33 @@ pub(super) fn run(arguments: &Arguments) -> Exit {
 /// Runs the playbooks from `first` on, counted from 0; the first one may resume an earlier run.
 pub(super) fn all(arguments: &Arguments, first: usize, resumed: Option<&Resumed<'_>>) -> Exit {
     let signals = Signals::default();
-    let mut row = Row { began: jiff::Zoned::now(), number: 0, follows: None, resumed, inventories: None };
+    let mut row = Row {
+        began: jiff::Zoned::now(),
+        number: 0,
+        follows: None,
+        resumed,
+        inventories: None,
+        counted: BTreeMap::new(),
+    };
     let mut left = arguments.playbooks.get(first..).unwrap_or_default();
     if listing::is_asked_for(arguments) {
         let inventories = Inventories::default();
         return abreast::in_order(left, |path| {
             let inventories = Some(&inventories);
-            let row = Row { began: row.began.clone(), number: 1, follows: None, resumed, inventories };
-            let prepared = prepared(arguments, path, &row).and_then(|prepared| match arguments.job {
+            let row = Row {
+                began: row.began.clone(),
+                number: 1,
+                follows: None,
+                resumed,
+                inventories,
+                counted: BTreeMap::new(),
+            };
+            let prepared = prepared(arguments, path, &row).and_then(|prepared| {
                 // `quorate job check` says whether the job would run.
-                Some(_) => prepare::require_hosts(&prepared.run).map(|()| prepared),
-                None if arguments.syntax_check && arguments.part.limit.is_some() => {
-                    prepare::require_hosts(&prepared.run).map(|()| prepared)
+                if arguments.job.is_some() || (arguments.syntax_check && arguments.part.limit.is_some()) {
+                    require_hosts(&arguments.connection, &prepared.run)?;
                 }
-                None => Ok(prepared),
+                Ok(prepared)
             });
             prepared.map_or_else(|exit| exit, |prepared| console::answer(&listing::of(arguments, path, &prepared.run)))
         });
@@ -126,14 +143,15 @@ fn one(arguments: &Arguments, path: &Path, row: &mut Row<'_>, signals: &Signals)
         prepared.reasons = Reasons::Elsewhere;
     }
     let brief = Brief::default();
-    if arguments.connection.defaults.retry_files {
+    if arguments.connection.defaults.retry_files || arguments.playbooks.len() > 1 {
         prepared.also.push(Box::new(brief.clone()));
     }
     let Defaults { hides_ok, hides_skipped, .. } = arguments.connection.defaults;
     let exit = prepared.perform(output, &arguments.login, signals, |_, journal, head| {
         let terminal = Terminal::on_stdout(Look::of_stdout(output.verbose, Some(journal), head));
-        Box::new(terminal.hiding(hides_ok, hides_skipped))
+        Box::new(terminal.hiding(hides_ok, hides_skipped).counting_from(row.counted.clone()))
     });
+    brief.add_counters_to(&mut row.counted);
     retry::write(&arguments.connection.defaults, path, &brief);
     exit
 }
@@ -181,9 +199,10 @@ impl<'a> Prepared<'a> {
             options.due = due::of_playbook(&backlog)?;
         }
         let folder = options.playbook_dir();
+        let reader = Reader { playbook: &playbook, folder: Some(&folder), ansible: &options.search.ansible };
         let inventory = match inventories {
-            Some(inventories) => inventories.of(connection, &playbook, &folder)?,
-            None => inventories::read(connection, &playbook, Some(&folder))?,
+            Some(inventories) => inventories.of(connection, reader)?,
+            None => inventories::read(connection, reader)?,
         };
         let run = Run::prepare(playbook, inventory, options).map_err(|problems| {
             let exit = diagnostic::refuse(&problems);
@@ -192,6 +211,7 @@ impl<'a> Prepared<'a> {
             }
             exit
         })?;
+        require_sources(connection, &run)?;
         diagnostic::warn(&run);
         Ok(Self {
             connection,
@@ -212,7 +232,7 @@ impl<'a> Prepared<'a> {
         signals: &Signals,
         people: impl FnOnce(&Self, String, Head) -> Box<dyn Sink>,
     ) -> Result<Exit, Exit> {
-        prepare::require_hosts(&self.run)?;
+        require_hosts(self.connection, &self.run)?;
         let connector = prepare::connector(self.connection, &self.run, &self.state)?;
         let passwords = passwords::read(self.connection)?.with_etcd(login)?;
         let (journal, path) = sinks::journal(&self.state, &self.id, output)?;

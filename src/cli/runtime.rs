@@ -14,7 +14,7 @@ use super::sinks::{Reasons, Sinks};
 use crate::engine::{Interrupt, Means, Operator, Run};
 use crate::events::{Emitter, Fault, Sink};
 use crate::journal::{Journal, StateDir};
-use crate::report::{Brief, escaped_line};
+use crate::report::Brief;
 use crate::transport::ssh::SshConnector;
 
 /// SIGXFSZ's number on Linux, except on MIPS and similar (signal(7)).
@@ -76,7 +76,7 @@ pub(super) fn perform(
     emitter.drain();
     let warnings = connector.warnings().into_iter();
     for text in warnings.chain(emitter.lost().iter().map(|lost| format!("{lost}; the run continued without it"))) {
-        console::say(&format!("[WARNING]: {}", escaped_line(&text)));
+        console::warn(&text);
     }
     if let Some(text) = brief.and_then(|brief| brief.text()) {
         console::say(&text);

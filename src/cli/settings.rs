@@ -12,6 +12,7 @@ mod values;
 use std::path::Path;
 
 use indexmap::IndexMap;
+use secrecy::ExposeSecret as _;
 
 use self::found::Setting;
 use self::known::{BOOLEANS, BY_ANSIBLE, FOR_OUTPUT, NOT_OBEYED, WITHOUT_EFFECT};
@@ -19,7 +20,7 @@ use super::arguments::{Connection, MOST_FORKS, forks};
 use super::defaults::{Defaults, InventorySettings, VaultSettings};
 use super::exit::Exit;
 use super::{console, vault_passwords};
-use crate::engine::{Gathering, VarsRoot};
+use crate::engine::{BecomeSettings, Gathering, VarsRoot};
 use crate::inventory::connection::{SSH_ARGUMENTS, ssh_arguments};
 use crate::inventory::{truth, written_path};
 use crate::report::{Style, escaped_line};
@@ -46,7 +47,12 @@ pub(super) fn apply(connection: &mut Connection) -> Result<(), Exit> {
     if let Some(colour) = connection.defaults.colour {
         Style::choose(colour);
     }
-    vault_passwords::open(&mut connection.vault)
+    vault_passwords::open(&mut connection.vault)?;
+    let BecomeSettings { sudo, su, .. } = &connection.defaults.r#become;
+    for password in sudo.password.iter().chain(&su.password) {
+        connection.vault.vault.hide_text(password.expose_secret());
+    }
+    Ok(())
 }
 
 /// Returns the options of the command line that take the place of a setting.
@@ -109,9 +115,6 @@ fn complete(connection: &mut Connection) {
     if connection.inventory.is_empty() {
         connection.inventory.clone_from(&connection.inventories.sources);
     }
-    let is_su = defaults.r#become.method.as_deref().is_some_and(|method| method.rsplit('.').next() == Some("su"));
-    let user = if is_su { &defaults.su_user } else { &defaults.sudo_user };
-    connection.become_user = connection.become_user.take().or_else(|| user.clone());
 }
 
 /// The settings for a command that contacts no hosts.
@@ -145,6 +148,7 @@ fn take(setting: &Setting, connection: &mut Connection) -> Result<bool, String> 
         || for_vault(setting, &mut connection.vault.settings)
         || inventories::take(setting, &mut connection.inventories)?
         || for_logins(setting, connection)?
+        || for_become(setting, &mut connection.defaults.r#become)
         || for_plays(setting, &mut connection.defaults)?
         || for_output(setting, &mut connection.defaults)?)
 }
@@ -186,19 +190,29 @@ fn for_logins(setting: &Setting, connection: &mut Connection) -> Result<bool, St
         "connection_password_file" if connection.ask_pass => {}
         "connection_password_file" => drop(connection.connection_password_file.get_or_insert_with(|| setting.path())),
         "become" => connection.r#become |= setting.is_on(),
-        "become_method" => defaults.r#become.method = text,
         "become_ask_pass" => connection.ask_become_pass |= setting.is_on() && connection.become_password_file.is_none(),
         "become_password_file" if connection.ask_become_pass => {}
         "become_password_file" => drop(connection.become_password_file.get_or_insert_with(|| setting.path())),
-        "sudo.exe" => defaults.r#become.sudo.exe = text,
-        "sudo.flags" => defaults.r#become.sudo.flags = text,
-        "sudo.user" => defaults.sudo_user = text,
-        "su.exe" => defaults.r#become.su.exe = text,
-        "su.flags" => defaults.r#become.su.flags = text,
-        "su.user" => defaults.su_user = text,
         _ => return Ok(false),
     }
     Ok(true)
+}
+
+fn for_become(setting: &Setting, found: &mut BecomeSettings) -> bool {
+    let text = Some(setting.value.clone());
+    let program = if setting.name.starts_with("su.") { &mut found.su } else { &mut found.sudo };
+    match setting.name.as_str() {
+        "become_method" => found.method = text,
+        "become_allow_same_user" => found.allows_same_user = setting.is_on(),
+        "sudo.exe" | "su.exe" => program.exe = text,
+        "sudo.flags" | "su.flags" => program.flags = text,
+        "sudo.user" | "su.user" => program.user = text,
+        "sudo.password" | "su.password" => program.password = text.map(Into::into),
+        "sudo.chdir" => found.sudo_folder = text,
+        "su.prompts" => found.su_prompts = setting.list(),
+        _ => return false,
+    }
+    true
 }
 
 /// Applies options of ssh(1). Those that cannot be used are refused with the first host that needs them, or here if the command is strict.
@@ -261,6 +275,7 @@ fn for_plays(setting: &Setting, defaults: &mut Defaults) -> Result<bool, String>
         "fact_caching_timeout" => defaults.cache.seconds = Some(setting.number()?),
         "executable" => defaults.variables.push(("ansible_shell_executable", setting.value.clone())),
         "facts_modules" => defaults.variables.push(("ansible_facts_modules", setting.value.clone())),
+        "pipelining" => defaults.pipelining = setting.is_on(),
         "module_name" => defaults.module = text,
         "module_args" => defaults.module_arguments = text,
         "poll_interval" => defaults.poll = Some(setting.number()?),

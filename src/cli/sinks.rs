@@ -8,7 +8,7 @@ use super::console::{self, refuse};
 use super::exit::Exit;
 use crate::events::Sink;
 use crate::journal::{Journal, JournalError, Retention, StateDir};
-use crate::report::{Head, JsonLines, escaped_line};
+use crate::report::{Head, JsonLines};
 
 /// Everything that takes the events of a run.
 pub(super) struct Sinks {
@@ -33,7 +33,7 @@ pub(super) enum Reasons {
 pub(super) fn journal(state: &StateDir, id: &str, output: &Output) -> Result<(Journal, String), Exit> {
     let age = Duration::from_secs(u64::from(output.keep_days) * 24 * 3600);
     if let Err(error) = state.tidy(Retention { runs: output.keep_runs, age }) {
-        console::say(&format!("[WARNING]: {}", escaped_line(&error.to_string())));
+        console::warn(&error.to_string());
     }
     let journal = Journal::create(state, id).map_err(|error| journal_fault(&error))?;
     let path = journal.folder().join("journal.jsonl").display().to_string();

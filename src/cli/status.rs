@@ -150,7 +150,7 @@ fn show(asked: &Asked, json: bool) -> Exit {
             console::say(&found.unasked().text());
         }
         for doubt in &found.doubts {
-            console::say(&format!("warning: {}", escaped(doubt)));
+            console::say(&format!("[WARNING]: {}", escaped(doubt)));
         }
         for cluster in &found.clusters {
             if let Some(problem) = &cluster.problem {

@@ -14,7 +14,6 @@ use crate::cli::exit::Exit;
 use crate::cli::{console, secret};
 use crate::events::Fault;
 use crate::inventory::{DEFAULT_ID, Vault, VaultKey, VaultKeys, is_encrypted, written_path};
-use crate::report::escaped_line;
 
 /// Maximum size of a password file: it has one line, so a file above 1 MiB is something else.
 const LONGEST: u64 = 1 << 20;
@@ -112,7 +111,7 @@ pub(super) fn needed(origins: &[Origin], new: bool, settings: &VaultSettings) ->
     if keys.keys.is_empty() {
         return Err(console::refuse(Fault::Input, &keys.faults.join("\n")));
     }
-    keys.faults.iter().for_each(|why| console::say(&format!("[WARNING]: {}", escaped_line(why))));
+    keys.faults.iter().for_each(|why| console::warn(why));
     Ok(keys)
 }
 

@@ -42,13 +42,17 @@ impl Quorate {
 }
 
 #[test]
-fn localhost_needs_no_inventory_and_a_run_without_any_host_is_refused() {
+fn localhost_needs_no_inventory_and_a_run_without_any_host_is_a_warning() {
     let quorate = Quorate::new();
     quorate.file("here.yml", HERE).file("all.yml", ALL).file("empty", "");
     for source in ["", " -i empty", " -i /dev/null", " -i nowhere"] {
         assert!(stdout(&quorate.ending(0, &format!("run here.yml{source}"))).contains("worked"));
-        quorate.ending(5, &format!("run all.yml{source}"));
+        quorate.ending(5, &format!("run all.yml{source} --strict"));
     }
+    for source in ["", " -i empty", " -i /dev/null"] {
+        assert!(stderr(&quorate.ending(0, &format!("run all.yml{source}"))).contains("nothing is done"));
+    }
+    quorate.ending(5, "run all.yml -i nowhere");
     assert!(stderr(&quorate.ending(0, "run all.yml --syntax-check")).contains("no inventory given"));
     quorate.ending(5, "run all.yml --syntax-check --strict");
 }
@@ -61,18 +65,107 @@ fn localhost_has_its_host_vars_without_being_in_the_inventory() {
 }
 
 #[test]
-fn a_missing_source_is_refused_where_the_run_would_do_half_of_its_work() {
+fn a_missing_source_is_refused_where_it_leaves_no_host() {
     let quorate = Quorate::new();
     quorate.file("here.yml", HERE).file("both.yml", &format!("{HERE}{ALL}"));
-    for line in ["run both.yml -i nowhere", "run both.yml -i h1, -i nowhere", "run here.yml -i nowhere --strict"] {
+    for line in ["run both.yml -i nowhere", "inventory -i nowhere --list", "run here.yml -i nowhere --strict"] {
         assert!(stderr(&quorate.ending(5, line)).contains("nowhere: no such inventory"));
     }
     quorate.ending(0, "ANSIBLE_INVENTORY=nowhere run both.yml --syntax-check");
     quorate.ending(5, "ANSIBLE_INVENTORY=nowhere run both.yml --job night");
     quorate.ending(5, "run both.yml -i /dev/null --job night");
-    quorate.ending(0, "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=no run both.yml -i h1, -i nowhere");
+    assert!(
+        stderr(&quorate.ending(0, "run both.yml -i h1, -i nowhere")).contains("[WARNING]: skipped nowhere: no such")
+    );
     quorate.ending(5, "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=yes run here.yml -i nowhere");
     quorate.ending(5, "ANSIBLE_INVENTORY_UNPARSED_FAILED=yes run here.yml");
+}
+
+/// An inventory of which Ansible reads `w1`, and not `d1`.
+const BROKEN: &str = "[web]\nw1\n[d b]\nd1\n";
+
+#[test]
+fn a_source_with_a_fault_is_read_as_far_as_ansible_reads_it() {
+    let quorate = Quorate::new();
+    quorate.file("all.yml", ALL).file("web.yml", &ALL.replace("all", "web")).file("db.yml", &ALL.replace("all", "db"));
+    quorate
+        .file("inv/a", "h1\n")
+        .file("inv/b", BROKEN)
+        .file("inv/c.yml", "word: 1\nx: {host: {x1: }, hosts: {x2: }}\n");
+    quorate.file("inv/d.yml", "junk\nall: [\n");
+    assert_eq!(quorate.hosts("exec all -i inv"), ["h1", "w1", "x2"]);
+    let said = stderr(&quorate.ending(0, "run all.yml -i inv"));
+    assert!(said.starts_with("[WARNING]: not a section") && said.contains("inv/b:3:1"), "{said}");
+    quorate.ending(0, "run web.yml -i inv/b");
+    quorate.ending(0, "run web.yml all.yml -i inv -l w1");
+    for line in ["run db.yml -i inv", "run all.yml -i inv/b"] {
+        assert!(stderr(&quorate.ending(5, line)).contains("has no hosts without it"), "{line}");
+    }
+    for rest in ["run all.yml --strict", "run all.yml --job night", "run ping", "status"] {
+        assert!(stderr(&quorate.ending(5, &format!("{rest} -i inv"))).contains("not a section"), "{rest}");
+    }
+    quorate.ending(5, "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=yes run all.yml -i inv");
+}
+
+#[test]
+fn a_source_that_may_describe_a_cluster_is_never_skipped() {
+    let with_guards = format!("{BROKEN}[web:vars]\nquorate_guards=['etcd']\n");
+    for (files, words) in [
+        (&[("broken", with_guards.as_str())][..], "-i broken"),
+        (&[("broken", BROKEN), ("group_vars/db/own.yml", "etcd_unit: own\n")], "-i broken"),
+        (&[("broken", BROKEN), ("more", "[db:vars]\netcd_unit=own\n[db]\n")], "-i broken -i more"),
+        (&[("broken", BROKEN)], "-i broken -e etcd_unit=own"),
+        (&[("members", "d1 etcd_unit=own\n")], "-i membres"),
+        (&[("cloud.yml", "plugin: own\nregions: [\n")], "-i cloud.yml"),
+        (&[("sealed", "$ANSIBLE_VAULT;1.1;AES256\n3030\n")], "-i sealed"),
+        (&[], "-i fails.sh"),
+    ] {
+        let quorate = Quorate::new();
+        quorate.file("all.yml", ALL).file_with_mode("fails.sh", "#!/bin/sh\nexit 1\n", 0o755);
+        for (name, text) in files {
+            quorate.file(name, text);
+        }
+        let said = stderr(&quorate.ending(5, &format!("run all.yml -i h1, {words}")));
+        assert!(said.contains("may describe a cluster"), "{words}: {said}");
+    }
+}
+
+#[test]
+fn a_source_that_breaks_during_the_run_is_not_refreshed() {
+    let quorate = Quorate::new();
+    let tasks = "copy: {content: '[a b]', dest: '{{ playbook_dir }}/hosts'}, meta: refresh_inventory";
+    quorate.file("hosts", "h1\n").file("site.yml", &ALL.replace("debug: {msg: worked}", tasks));
+    assert!(stdout(&quorate.ending(5, "run site.yml -i hosts")).contains("cannot be read any more"));
+}
+
+#[test]
+fn vars_plugins_are_named_if_ansible_core_is_missing() {
+    for (file, setting) in [
+        ("vars_plugins/own.py", ""),
+        ("roles/r/vars_plugins/own.py", ""),
+        ("elsewhere/own.py", "vars_plugins = elsewhere"),
+        ("unused", "vars_plugins_enabled = host_group_vars, a.b.own.py"),
+    ] {
+        let quorate = Quorate::new();
+        quorate
+            .file(file, "")
+            .file("ansible.cfg", &format!("[defaults]\n{setting}\n"))
+            .file("roles/r/tasks/main.yml", "");
+        quorate.file("p.yml", "- {hosts: localhost, gather_facts: false, roles: [r]}\n");
+        let said = stderr(&quorate.ending(0, "PATH=/nowhere run p.yml"));
+        assert!(said.contains("own.py: the variables of this vars plugin are missing"), "{said}");
+        quorate.ending(5, "PATH=/nowhere run p.yml --strict");
+    }
+}
+
+#[test]
+fn lines_may_end_with_a_carriage_return_alone() {
+    let quorate = Quorate::new();
+    quorate.file("ansible.cfg", "# Ours\r[defaults]\rinventory = hosts\r").file("hosts", "# Ours\r[web]\rw1\rw2\r");
+    assert_eq!(quorate.hosts("exec web"), ["w1", "w2"]);
+    quorate.file("p.yml", "- hosts: web\r  taks: []\r").file("vars.json", "// Ours\n{\"a\": 1}\n");
+    assert!(stderr(&quorate.ending(5, "run p.yml")).contains("p.yml:2:3"));
+    assert!(stderr(&quorate.ending(5, "inventory --list -e @vars.json")).contains("a comment begins with `#`"));
 }
 
 #[test]
@@ -100,7 +193,7 @@ fn a_script_has_only_the_hosts_of_its_groups() {
     assert_eq!(quorate.json("inventory -i hosts.sh --list")["_meta"]["hostvars"], json!({"w1": {"a": 1}}));
     assert!(stderr(&quorate.ending(0, "inventory -i hosts.sh --list")).contains("hosts.sh: slow"));
     quorate.file_with_mode("wrong.sh", "#!/bin/sh\necho '{\"web\": {\"hosts\": \"w1\"}}'\n", 0o755);
-    assert!(stderr(&quorate.ending(5, "inventory -i wrong.sh --list")).contains("must be a list, found text"));
+    assert!(stderr(&quorate.ending(0, "inventory -i wrong.sh --list")).contains("must be a list, found text"));
 }
 
 #[test]
@@ -114,7 +207,7 @@ fn toml_is_read_in_the_order_of_the_file() {
     assert_eq!(vars["z"], json!({"list": ["x"], "port": 16}));
     assert_eq!(vars["1"], json!({"list": ["x"], "on": true, "rate": 1.5}));
     assert_eq!(vars["a2"]["ansible_port"], 2222);
-    assert!(stderr(&quorate.ending(5, "inventory -i list.toml --list")).contains("`hosts` must be a table"));
+    assert!(stderr(&quorate.ending(0, "inventory -i list.toml --list")).contains("`hosts` must be a table"));
 }
 
 #[test]
@@ -168,7 +261,9 @@ fn names_of_groups_can_be_made_valid() {
 fn host_lists_have_ranges_if_that_plugin_is_enabled() {
     let quorate = Quorate::new();
     assert_eq!(quorate.hosts("ANSIBLE_INVENTORY_ENABLED=advanced_host_list exec all -i n[0:4:2],"), ["n0", "n2", "n4"]);
-    quorate.ending(5, "exec all -i n[0:4], --list-hosts");
+    assert_eq!(quorate.hosts("exec all -i n[0:4],"), ["n[0:4]"]);
+    assert!(stderr(&quorate.ending(0, "exec all -i n[0:4], --list-hosts")).contains("can't contain ranges"));
+    quorate.file("all.yml", ALL).ending(5, "run all.yml -i n[0:4], --strict");
 }
 
 #[test]

@@ -100,7 +100,7 @@ fn a_fault_in_a_task_that_may_be_skipped_is_a_warning_with_a_caret() {
     let output = quorate.run(&["run", "p.yml", "-i", "h1,", "--syntax-check"]);
     let text = stderr(&output);
     assert_eq!((code(&output), stdout(&output).trim()), (0, "playbook: p.yml"), "{text}");
-    assert!(text.contains("warning: unknown module `no_such_module`; the task will fail if it runs"), "{text}");
+    assert!(text.contains("[WARNING]: unknown module `no_such_module`; the task will fail if it runs"), "{text}");
     assert!(text.contains("--> more.yml:2:3") && text.contains("|   ^^^^^^^^^^^^^^"), "{text}");
     assert_eq!(text.matches("no_such_module`").count(), 1, "{text}");
     quorate.file("more.yml", "- no_such_module: {}\n");

@@ -100,3 +100,74 @@ fn a_password_file_that_is_a_script_is_run() {
     assert_eq!(read(&quorate, "asked"), "");
     assert!(stderr(&quorate.ending(5, "exec localhost --become-password-file bad true")).contains("the script failed"));
 }
+
+#[test]
+fn the_recap_adds_up_the_playbooks_of_a_command() {
+    let quorate = Quorate::new();
+    let play = "- {hosts: h1, connection: local, gather_facts: false, tasks: [command: 'true']}\n";
+    quorate.file("a.yml", play).file("b.yml", &play.replace("h1", "h2"));
+    let text = stdout(&quorate.ending(0, "run a.yml a.yml b.yml -i h1,h2"));
+    let recaps = text.lines().filter(|line| line.contains(" : ok="));
+    let recaps: Vec<String> = recaps.map(|line| line.split_whitespace().take(4).collect()).collect();
+    assert_eq!(recaps, ["h1:ok=1changed=1", "h1:ok=2changed=2", "h1:ok=2changed=2", "h2:ok=1changed=1"]);
+}
+
+/// A sudo that notes its arguments, asks for a password and notes it, and runs the command as the same user.
+const SUDO: &str = r#"#!/bin/sh
+echo "$*" >>"$HOME/calls"
+while [ $# -gt 0 ]; do
+    case $1 in
+        -p) printf %s "$2" >&2; read -r word; echo "password $word" >>"$HOME/calls"; shift 2 ;;
+        -u) shift 2 ;;
+        --) shift; break ;;
+        -*) shift ;;
+        *) break ;;
+    esac
+done
+exec "$@"
+"#;
+
+#[test]
+fn settings_give_the_user_and_the_password_of_the_method_that_a_task_uses() {
+    let quorate = Quorate::new();
+    let (sudo, calls) = (quorate.folder.path().join("sudo"), quorate.folder.path().join("calls"));
+    quorate.file_with_mode("sudo", SUDO, 0o755);
+    quorate.file_with_mode("word", "of-the-option\n", 0o600);
+    let of_sudo = format!("executable = {}\nuser = app\npassword = of-the-file\n", sudo.display());
+    quorate
+        .file("ansible.cfg", &format!("[privilege_escalation]\nbecome_method = su\n[sudo_become_plugin]\n{of_sudo}"));
+    let tasks = "tasks: [command: 'true', debug: {msg: \"{{ lookup('env', 'ANSIBLE_BECOME_PASS') }}\"}]";
+    quorate.file(
+        "p.yml",
+        &format!("- {{hosts: localhost, gather_facts: false, become: true, become_method: sudo, {tasks}}}\n"),
+    );
+    let called = |line: &str| {
+        fs::write(&calls, "").unwrap();
+        assert!(!stdout(&quorate.ending(0, line)).contains("of-the-"));
+        fs::read_to_string(&calls).unwrap()
+    };
+    for (line, password) in [
+        ("run p.yml", "of-the-file"),
+        ("ANSIBLE_BECOME_PASS=of-the-shell run p.yml", "of-the-shell"),
+        ("ANSIBLE_SUDO_PASS=of-sudo ANSIBLE_SU_PASS=of-su run p.yml", "of-sudo"),
+        ("ANSIBLE_SUDO_PASS=of-sudo run p.yml --become-password-file word", "of-the-option"),
+    ] {
+        let calls = called(line);
+        assert!(calls.contains("-u app") && calls.contains(&format!("password {password}\n")), "{line}: {calls}");
+    }
+    let me = String::from_utf8(Command::new("id").arg("-un").output().unwrap().stdout).unwrap();
+    let same = format!("run p.yml --become-user {}", me.trim());
+    assert_eq!(called(&same), "");
+    assert_ne!(called(&format!("ANSIBLE_BECOME_ALLOW_SAME_USER=yes {same}")), "");
+}
+
+#[test]
+fn the_setting_pipelining_is_also_a_variable() {
+    let quorate = Quorate::new();
+    quorate.file(
+        "p.yml",
+        "- {hosts: localhost, gather_facts: false, tasks: [assert: {that: ansible_pipelining is true}]}\n",
+    );
+    quorate.ending(0, "ANSIBLE_SSH_PIPELINING=1 run p.yml");
+    quorate.file("ansible.cfg", "[connection]\npipelining = True\n").ending(0, "run p.yml");
+}

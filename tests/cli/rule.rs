@@ -95,7 +95,10 @@ fn any_other_fault_is_a_warning_with_its_line_unless_the_check_is_strict() {
         let quorate = with("", tasks);
         let output = quorate.run(&CHECK);
         let text = stderr(&output);
-        assert!(code(&output) == 0 && text.starts_with("warning: ") && text.contains("--> p.yml:"), "{tasks}\n{text}");
+        assert!(
+            code(&output) == 0 && text.starts_with("[WARNING]: ") && text.contains("--> p.yml:"),
+            "{tasks}\n{text}"
+        );
         assert_eq!(code(&quorate.run(&[&CHECK[..], &["--strict"]].concat())), 5, "{tasks}");
         assert_eq!(code(&quorate.command(&CHECK).env("QUORATE_STRICT", "1").output().unwrap()), 5, "{tasks}");
         assert_eq!(code(&with("  rolling: {guard: etcd}\n", tasks).run(&CHECK)), 5, "{tasks}");
@@ -125,7 +128,7 @@ fn options_that_leave_a_task_out_leave_its_fault_out() {
 fn a_missing_file_of_variables_hides_no_undefined_name() {
     let quorate = with("  vars_files: [none.yml]\n", "- BROKEN}");
     let output = quorate.run(&CHECK);
-    assert!(code(&output) == 0 && stderr(&output).contains("warning: `nowhere`"), "{}", stderr(&output));
+    assert!(code(&output) == 0 && stderr(&output).contains("[WARNING]: `nowhere`"), "{}", stderr(&output));
     let output = quorate.run(&[&CHECK[..], &["--strict"]].concat());
     assert!(code(&output) == 5 && stderr(&output).contains("note: with `--strict`"), "{}", stderr(&output));
 }

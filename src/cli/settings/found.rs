@@ -166,7 +166,7 @@ pub(super) fn of_file(text: &str, path: &Path) -> Result<Vec<Setting>, String> {
     let mut ini = Ini::new();
     ini.set_inline_comment_symbols(Some(&[]));
     ini.set_multiline(true);
-    let lines: Vec<&str> = text.lines().map(without_comment).collect();
+    let lines: Vec<&str> = text.lines().flat_map(|line| line.split('\r')).map(without_comment).collect();
     let mut ranked = Vec::new();
     for (section, entries) in ini.read(lines.join("\n"))? {
         for (key, value) in entries {

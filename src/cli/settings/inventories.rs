@@ -12,6 +12,9 @@ use crate::inventory::{GroupNames, Level, Mismatch};
 /// The inventory that Ansible reads if nothing names another.
 const USUAL: &str = "/etc/ansible/hosts";
 
+/// The folders in which Ansible looks for vars plugins if no setting names others.
+const USUAL_VARS_PLUGINS: &str = "~/.ansible/plugins/vars:/usr/share/ansible/plugins/vars";
+
 const GROUP_NAMES: [(&str, GroupNames); 4] = [
     ("never", GroupNames::Warn),
     ("ignore", GroupNames::Keep),
@@ -31,10 +34,7 @@ pub(super) fn take(setting: &Setting, found: &mut InventorySettings) -> Result<b
         "inventory_export" => found.export = setting.is_on(),
         "inventory_unparsed_warning" | "localhost_warning" => found.hides_emptiness |= !setting.is_on(),
         "inventory_unparsed_failed" => rules.needs_one_source = setting.is_on(),
-        "inventory_any_unparsed_is_failed" => {
-            rules.needs_all_sources = setting.is_on();
-            found.accepts_missing = !setting.is_on();
-        }
+        "inventory_any_unparsed_is_failed" => rules.needs_all_sources = setting.is_on(),
         "inventory_ignore_extensions" => rules.ignored_endings = setting.list(),
         "inventory_ignore_patterns" => rules.ignored_patterns = patterns(setting)?,
         "inventory_enabled" => rules.plugins = setting.list(),
@@ -49,10 +49,11 @@ pub(super) fn take(setting: &Setting, found: &mut InventorySettings) -> Result<b
             rules.precedence = names.iter().filter_map(|name| level(name)).collect();
             return Ok(rules.precedence.len() == names.len());
         }
+        "vars_plugins" => rules.vars_plugin_folders = values::folders(setting.folder(), &setting.value),
         "vars_plugins_enabled" => {
-            let is_usual = |name: &String| name.ends_with("host_group_vars");
-            rules.reads_vars_files = setting.list().iter().any(is_usual);
-            return Ok(setting.list().iter().all(is_usual));
+            let (usual, others): (Vec<String>, _) = setting.list().into_iter().partition(|name| is_usual_plugin(name));
+            rules.reads_vars_files = !usual.is_empty();
+            rules.vars_plugins = others;
         }
         _ => return Ok(false),
     }
@@ -64,7 +65,15 @@ pub(super) fn complete(found: &mut InventorySettings, is_strict: bool) {
     if found.sources.is_empty() && Path::new(USUAL).exists() {
         found.sources.push(USUAL.to_owned());
     }
+    if found.rules.vars_plugin_folders.is_empty() {
+        found.rules.vars_plugin_folders = values::folders(Path::new(""), USUAL_VARS_PLUGINS);
+    }
     found.rules.is_lenient = !is_strict;
+}
+
+/// Whether a vars plugin is the one that reads `group_vars` and `host_vars`.
+fn is_usual_plugin(name: &str) -> bool {
+    name.trim_start_matches("ansible.builtin.").trim_start_matches("ansible.legacy.") == "host_group_vars"
 }
 
 fn sources(setting: &Setting) -> Vec<String> {

@@ -3,6 +3,7 @@
 /// Settings outside `[defaults]`: the section and the key, and the setting's name here. They take precedence over those in `[defaults]`, and
 /// later rows over earlier ones.
 pub(super) const IN_SECTIONS: &[(&str, &str, &str)] = &[
+    ("connection", "pipelining", "pipelining"),
     ("diff", "always", "diff_always"),
     ("inventory", "any_unparsed_is_failed", "inventory_any_unparsed_is_failed"),
     ("inventory", "enable_plugins", "inventory_enabled"),
@@ -15,21 +16,27 @@ pub(super) const IN_SECTIONS: &[(&str, &str, &str)] = &[
     ("inventory_plugin_script", "always_show_stderr", "inventory_plugin_script_stderr"),
     ("inventory_plugin_yaml", "yaml_valid_extensions", "inventory_plugin_exts"),
     ("privilege_escalation", "become", "become"),
+    ("privilege_escalation", "become_allow_same_user", "become_allow_same_user"),
     ("privilege_escalation", "become_ask_pass", "become_ask_pass"),
     ("privilege_escalation", "become_exe", "become_exe"),
     ("privilege_escalation", "become_flags", "become_flags"),
     ("privilege_escalation", "become_method", "become_method"),
     ("privilege_escalation", "become_user", "become_user"),
     ("ssh_connection", "host_key_checking", "host_key_checking"),
+    ("ssh_connection", "pipelining", "pipelining"),
     ("ssh_connection", "ssh_args", "ssh_args"),
     ("ssh_connection", "ssh_common_args", "ssh_common_args"),
     ("ssh_connection", "ssh_extra_args", "ssh_extra_args"),
     ("ssh_connection", "timeout", "timeout"),
     ("su_become_plugin", "executable", "su.exe"),
     ("su_become_plugin", "flags", "su.flags"),
+    ("su_become_plugin", "localized_prompts", "su.prompts"),
+    ("su_become_plugin", "password", "su.password"),
     ("su_become_plugin", "user", "su.user"),
+    ("sudo_become_plugin", "chdir", "sudo.chdir"),
     ("sudo_become_plugin", "executable", "sudo.exe"),
     ("sudo_become_plugin", "flags", "sudo.flags"),
+    ("sudo_become_plugin", "password", "sudo.password"),
     ("sudo_become_plugin", "user", "sudo.user"),
     ("tags", "run", "tags_run"),
     ("tags", "skip", "tags_skip"),
@@ -37,7 +44,7 @@ pub(super) const IN_SECTIONS: &[(&str, &str, &str)] = &[
 
 /// The settings of [`IN_SECTIONS`] that Ansible also reads in `[defaults]`.
 pub(super) const ALSO_IN_DEFAULTS: &[&str] =
-    &["host_key_checking", "inventory_ignore_extensions", "inventory_ignore_patterns", "timeout"];
+    &["host_key_checking", "inventory_ignore_extensions", "inventory_ignore_patterns", "pipelining", "timeout"];
 
 /// Sections whose other keys are worth a warning. The rest are for colours, Galaxy and plugins.
 pub(super) const SECTIONS: &[&str] = &[
@@ -53,6 +60,7 @@ pub(super) const SECTIONS: &[&str] = &[
 
 /// Variables of the environment whose setting is not just the rest of their name. They take precedence over a variable that is.
 pub(super) const VARIABLES: &[(&str, &str)] = &[
+    ("BECOME_PASS", "become.password"),
     ("CACHE_PLUGIN", "fact_caching"),
     ("CACHE_PLUGIN_CONNECTION", "fact_caching_connection"),
     ("CACHE_PLUGIN_PREFIX", "fact_caching_prefix"),
@@ -65,12 +73,17 @@ pub(super) const VARIABLES: &[(&str, &str)] = &[
     ("RUN_TAGS", "tags_run"),
     ("SKIP_TAGS", "tags_skip"),
     ("SSH_HOST_KEY_CHECKING", "host_key_checking"),
+    ("SSH_PIPELINING", "pipelining"),
     ("SSH_TIMEOUT", "timeout"),
+    ("SUDO_CHDIR", "sudo.chdir"),
     ("SUDO_EXE", "sudo.exe"),
     ("SUDO_FLAGS", "sudo.flags"),
+    ("SUDO_PASS", "sudo.password"),
     ("SUDO_USER", "sudo.user"),
     ("SU_EXE", "su.exe"),
     ("SU_FLAGS", "su.flags"),
+    ("SU_PASS", "su.password"),
+    ("SU_PROMPT_L10N", "su.prompts"),
     ("SU_USER", "su.user"),
     ("TRANSFORM_INVALID_GROUP_CHARS", "force_valid_group_names"),
     ("VARS_ENABLED", "vars_plugins_enabled"),
@@ -79,6 +92,7 @@ pub(super) const VARIABLES: &[(&str, &str)] = &[
 
 /// Settings that stand for several others.
 pub(super) const GENERAL: &[(&str, [&str; 2])] = &[
+    ("become.password", ["sudo.password", "su.password"]),
     ("become_exe", ["sudo.exe", "su.exe"]),
     ("become_flags", ["sudo.flags", "su.flags"]),
     ("become_user", ["sudo.user", "su.user"]),
@@ -91,6 +105,7 @@ pub(super) const BOOLEANS: &[&str] = &[
     "ask_pass",
     "ask_vault_pass",
     "become",
+    "become_allow_same_user",
     "become_ask_pass",
     "diff_always",
     "display_ok_hosts",
@@ -164,6 +179,7 @@ pub(super) const BY_ANSIBLE: &[&str] = &[
     "library",
     "lookup_plugins",
     "module_utils",
+    "run_vars_plugins",
     "test_plugins",
 ];
 
@@ -175,7 +191,6 @@ pub(super) const FOR_OUTPUT: &[&str] =
 /// meant for Ansible.
 pub(super) const NOT_OBEYED: &[&str] = &[
     "async_dir",
-    "become_pass",
     "become_plugins",
     "cache_plugins",
     "connection_plugins",
@@ -186,6 +201,4 @@ pub(super) const NOT_OBEYED: &[&str] = &[
     "private_key",
     "ssh_executable",
     "strategy_plugins",
-    "vars_plugins",
-    "vars_plugins_enabled",
 ];

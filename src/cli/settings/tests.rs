@@ -7,6 +7,7 @@ use clap::Parser as _;
 use super::found::{add, of_environment, of_file};
 use super::*;
 use crate::cli::arguments::Cli;
+use crate::engine::BecomeProgram;
 
 fn connection(words: &[&str]) -> Connection {
     let words = ["quorate", "exec", "all"].iter().chain(words).chain(&["--", "id"]);
@@ -51,12 +52,13 @@ fn settings_apply_where_the_command_line_sets_nothing() {
     assert_eq!(found.inventory, ["/srv/plays/hosts.yml"]);
     assert_eq!((found.user.as_deref(), found.ssh_timeout), (Some("ops"), Some(7)));
     assert_eq!(found.private_key.as_deref(), Some(Path::new("/srv/plays/keys/one")));
-    assert_eq!((found.r#become, found.become_user.as_deref()), (true, Some("etcd")));
+    assert!(found.r#become);
     let text = "-C -o ControlPersist=60s -o ProxyCommand=\"ssh -W %h:%p -q bastion\"".to_owned();
     let ssh_arguments = [Some(SshArgumentText { origin: "ssh_args".to_owned(), text }), None, None];
-    let (sudo_user, su_user) = (Some("etcd".to_owned()), Some("etcd".to_owned()));
-    let wanted = Defaults { any_errors_fatal: true, ssh_arguments, sudo_user, su_user, ..Defaults::default() };
-    assert_eq!(found.defaults, Defaults { accepts_new_keys: true, ..wanted });
+    let sudo = BecomeProgram { user: Some("etcd".to_owned()), ..BecomeProgram::default() };
+    let r#become = BecomeSettings { su: sudo.clone(), sudo, ..BecomeSettings::default() };
+    let wanted = Defaults { any_errors_fatal: true, ssh_arguments, r#become, ..Defaults::default() };
+    assert_eq!(found.defaults, Defaults { accepts_new_keys: true, pipelining: true, ..wanted });
     assert_eq!(found.forks, Some(20));
     assert_eq!(unused, ["stdout_callback"]);
     let (found, _) =
@@ -66,10 +68,8 @@ fn settings_apply_where_the_command_line_sets_nothing() {
     let of_sudo =
         "[privilege_escalation]\nbecome_user = a\nbecome_flags = -H -S\n[sudo_become_plugin]\nuser = b\npassword = x\n";
     let (found, unused) = applied(of_sudo, &[]).expect("settings of sudo");
-    assert_eq!(
-        (found.become_user.as_deref(), unused),
-        (Some("b"), vec!["password in [sudo_become_plugin]".to_owned()])
-    );
+    let sudo = found.defaults.r#become.sudo;
+    assert_eq!((sudo.user.as_deref(), sudo.password.unwrap().expose_secret(), unused.len()), (Some("b"), "x", 0));
     let (found, _) = applied(USUAL, &["-i", "other", "-u", "me", "-J", "b9", "-T", "3"]).expect("a usual file");
     assert_eq!((found.inventory, found.user, found.ssh_timeout), (vec!["other".into()], Some("me".into()), Some(3)));
     assert_eq!(found.jump, ["b9"]);
@@ -119,9 +119,7 @@ fn the_settings_of_a_become_method_take_precedence_over_general_ones_from_the_sa
     let (found, _) = applied_with(text, &environment, &[]).expect("usual settings");
     let (sudo, su) = (found.defaults.r#become.sudo, found.defaults.r#become.su);
     assert_eq!([sudo.exe, sudo.flags, su.exe, su.flags].map(Option::unwrap), ["a", "-d", "b", "-c"]);
-    assert_eq!(found.become_user.as_deref(), Some("two"));
-    let (found, _) = applied(text, &["--become-method", "sudo"]).expect("usual settings");
-    assert_eq!(found.become_user.as_deref(), Some("one"));
+    assert_eq!([sudo.user, su.user].map(Option::unwrap), ["one", "two"]);
 }
 
 #[test]

@@ -28,6 +28,8 @@ const ROOT: &str = "root";
 pub(crate) struct Escalation {
     to: Become,
     by: BecomeCommand,
+    /// Whether the program is called even if the login is that user.
+    is_forced: bool,
 }
 
 impl Escalation {
@@ -78,10 +80,13 @@ pub(crate) fn to_root(
         .or_else(|| becomes(engine, resolved, of_task).ok().flatten().filter(Escalation::is_to_root))
         .or_else(|| escalation(engine, resolved, of_play).ok());
     let (password, by) = match known {
-        Some(Escalation { to, by }) => (to.password, by),
-        None => (engine.connections.become_password.clone(), BecomeCommand::default()),
+        Some(Escalation { to, by, .. }) => (to.password, by),
+        None => {
+            let set = &engine.run.options.become_settings.sudo.password;
+            (engine.connections.become_password.clone().or_else(|| set.clone()), BecomeCommand::default())
+        }
     };
-    Escalation { to: Become { user: ROOT.to_owned(), password }, by }
+    Escalation { to: Become { user: ROOT.to_owned(), password }, by, is_forced: false }
 }
 
 /// Returns how a task would become another user on a host by its own variables, if that is not sudo as usual. `chain` starts with the play.
@@ -113,8 +118,9 @@ pub(crate) fn note_way_to_root(engine: &Engine<'_>, resolved: &Resolved, escalat
 
 /// Returns the host at the end of a session, acting as the user to become. A login as that user needs no sudo, as in Ansible.
 pub(crate) fn acting(session: Arc<dyn Session>, escalation: Option<Escalation>) -> RemoteHost {
-    match escalation.filter(|escalation| session.login().as_ref() != Some(&escalation.to.user)) {
-        Some(Escalation { to, by }) => RemoteHost::new(session).acting_as(Some(to)).becoming_by(by),
+    match escalation.filter(|escalation| escalation.is_forced || session.login().as_ref() != Some(&escalation.to.user))
+    {
+        Some(Escalation { to, by, .. }) => RemoteHost::new(session).acting_as(Some(to)).becoming_by(by),
         None => RemoteHost::new(session),
     }
 }
@@ -139,17 +145,22 @@ fn escalation(
         by.method = become_method(&name).map_err(|why| Failure::new(Fault::Failed, why))?;
     }
     let (user, password, exe, flags, setting) = if by.method == BecomeMethod::Su {
-        by.prompts.clone_from(&vars.su.prompts);
+        by.prompts.clone_from(if vars.su.prompts.is_empty() { &settings.su_prompts } else { &vars.su.prompts });
         (&vars.su.user, &vars.su.password, &vars.su.exe, &vars.su.flags, &settings.su)
     } else {
-        by.folder.clone_from(&vars.folder);
+        by.folder = vars.folder.clone().or_else(|| settings.sudo_folder.clone());
         (&vars.user, &vars.password, &vars.exe, &vars.flags, &settings.sudo)
     };
     by.exe = first(exe, |d| d.become_exe.as_ref())?.or_else(|| setting.exe.clone()).filter(|exe| !exe.is_empty());
     by.flags = first(flags, |d| d.become_flags.as_ref())?.or_else(|| setting.flags.clone());
-    let user = first(user, |d| d.become_user.as_ref())?.filter(|user| !user.is_empty());
+    let user =
+        first(user, |d| d.become_user.as_ref())?.or_else(|| setting.user.clone()).filter(|user| !user.is_empty());
     let password = password.clone().filter(|password| !password.expose_secret().is_empty());
-    let password = password.or_else(|| engine.connections.become_password.clone());
+    let password = password.or_else(|| engine.connections.become_password.clone()).or_else(|| setting.password.clone());
     let password = password.filter(|password| !password.expose_secret().is_empty());
-    Ok(Escalation { to: Become { user: user.unwrap_or_else(|| ROOT.to_owned()), password }, by })
+    Ok(Escalation {
+        to: Become { user: user.unwrap_or_else(|| ROOT.to_owned()), password },
+        by,
+        is_forced: settings.allows_same_user,
+    })
 }

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use secrecy::{ExposeSecret, SecretString};
+
 use crate::events::{Changed, Due};
 use crate::inventory::{Entry, Vault};
 use crate::modules::guard::{GUARDS, Guards};
@@ -232,13 +234,33 @@ pub struct BecomeSettings {
     pub sudo: BecomeProgram,
     /// How su is called.
     pub su: BecomeProgram,
+    /// `become_allow_same_user`: whether sudo or su is also called by a login that is the user to become.
+    pub allows_same_user: bool,
+    /// `chdir` in the section of sudo.
+    pub sudo_folder: Option<String>,
+    /// `localized_prompts` in the section of su.
+    pub su_prompts: Vec<String>,
 }
 
 /// The settings for one method of `become`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct BecomeProgram {
     /// `become_exe`, or `executable` in the method's own section.
     pub exe: Option<String>,
     /// `become_flags`, or `flags` in the method's own section.
     pub flags: Option<String>,
+    /// `become_user`, or `user` in the method's own section.
+    pub user: Option<String>,
+    /// `password` in the method's own section, or that of the environment. A password that the operator gives takes precedence.
+    pub password: Option<SecretString>,
 }
+
+impl PartialEq for BecomeProgram {
+    fn eq(&self, other: &Self) -> bool {
+        (&self.exe, &self.flags, &self.user) == (&other.exe, &other.flags, &other.user)
+            && self.password.as_ref().map(ExposeSecret::expose_secret)
+                == other.password.as_ref().map(ExposeSecret::expose_secret)
+    }
+}
+
+impl Eq for BecomeProgram {}

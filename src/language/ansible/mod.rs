@@ -8,6 +8,7 @@ mod message;
 mod process;
 mod python;
 mod variables;
+mod vars_plugins;
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -23,6 +24,7 @@ pub use message::masked;
 pub use message::{Answer, Trouble};
 use process::Helper;
 pub use variables::{Informant, Variables};
+pub(crate) use vars_plugins::{VARS_PLUGINS, ask_vars_plugins};
 
 /// The oldest release of ansible-core that works.
 pub const OLDEST: &str = "2.18";
@@ -334,14 +336,14 @@ impl Ansible {
         let Some(installed) = &self.0 else { return Err("no ansible-core is used here".to_owned()) };
         let python = python::found(installed.python.as_deref())?;
         let sources = sources.iter().map(|source| format!("--inventory={}", source.display()));
-        let ran = std::process::Command::new(&python)
-            .args(["-W", "ignore", "-m", "ansible", "inventory", "--list", "--export"])
+        let (mut command, _settings) = python::command(&python).map_err(|error| error.to_string())?;
+        let ran = command
+            .args(["-m", "ansible", "inventory", "--list", "--export"])
             // The plugin may be beside the playbook.
             .arg("--playbook-dir")
             .arg(std::path::absolute(Path::new(".").join(&installed.playbook)).unwrap_or_default())
             .args(sources)
             .args(options)
-            .env("ANSIBLE_NOCOLOR", "1")
             .stdin(std::process::Stdio::null())
             .output()
             .map_err(|error| format!("{}: {error}", python.display()))?;

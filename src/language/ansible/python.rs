@@ -4,6 +4,8 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use tempfile::NamedTempFile;
+
 /// The reason if there is no `ansible-playbook` in the `PATH`. Messages name ansible-core just before it.
 const NOT_INSTALLED: &str =
     "it is not installed: run `pip install ansible-core` (2.18 or later), or name its Python with `--ansible-python`";
@@ -27,6 +29,17 @@ pub(super) fn found(named: Option<&Path>) -> Result<PathBuf, String> {
     interpreter(&program)
         .or_else(|| asked(&program))
         .ok_or_else(|| format!("the Python of {} was not found: name it with `--ansible-python`", program.display()))
+}
+
+/// Returns a command that runs Ansible's code with this Python, and a file that must stay until it has ended. That empty file takes the place of
+/// `ANSIBLE_CONFIG=/dev/null`, which Ansible refuses.
+pub(super) fn command(python: &Path) -> std::io::Result<(Command, Option<NamedTempFile>)> {
+    let has_no_settings = std::env::var_os("ANSIBLE_CONFIG").is_some_and(|file| file == "/dev/null");
+    let settings = has_no_settings.then(|| NamedTempFile::with_suffix(".cfg")).transpose()?;
+    let mut command = Command::new(python);
+    command.args(["-W", "ignore"]).env("ANSIBLE_NOCOLOR", "1").env("ANSIBLE_FORCE_COLOR", "0");
+    command.envs(settings.iter().map(|file| ("ANSIBLE_CONFIG", file.path())));
+    Ok((command, settings))
 }
 
 /// Returns the Python of this machine, for when there is no ansible-core. It need not exist.

@@ -49,15 +49,19 @@ struct Printed {
 fn printed(script: &Path, arguments: &[&str]) -> Result<Printed, InventoryError> {
     let absolute = std::path::absolute(script).map_err(InventoryError::read(script))?;
     let ran = Command::new(absolute).args(arguments).stdin(Stdio::null()).output();
-    let ran = ran.map_err(InventoryError::read(script))?;
+    let help = "check the interpreter in its first line; run `chmod -x` if the file is not a program";
+    let ran =
+        ran.map_err(|error| InventoryError::file(script, format!("the script cannot be started: {error}"), help))?;
     let errors = String::from_utf8_lossy(&ran.stderr).trim().to_owned();
     if !ran.status.success() {
         let message = format!("the script failed with `{}` ({}): {errors}", arguments.join(" "), ran.status);
         let help = "a script must print its hosts as JSON; run `chmod -x` if the file is not a program";
         return Err(InventoryError::file(script, message, help));
     }
-    let output = String::from_utf8(ran.stdout)
-        .map_err(|_| InventoryError::file(script, "the script's output is not UTF-8", "let it print JSON in UTF-8"))?;
+    let output = String::from_utf8(ran.stdout).map_err(|_| {
+        let said = if errors.is_empty() { String::new() } else { format!("; it says: {errors}") };
+        InventoryError::file(script, format!("the script's output is not UTF-8{said}"), "let it print JSON in UTF-8")
+    })?;
     Ok(Printed { output, errors })
 }
 

@@ -24,6 +24,13 @@ pub fn read_text(path: &Path) -> io::Result<String> {
     text_of(std::fs::read(path)?).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))
 }
 
+/// Returns a text whose lines all end with a carriage return alone, as on old Macs, with line feeds instead. Other texts stay as they are.
+#[doc(hidden)]
+#[must_use]
+pub fn with_line_feeds(text: String) -> String {
+    if text.trim_end().contains('\n') { text } else { text.replace("\r\n", "\n").replace('\r', "\n") }
+}
+
 fn utf16(bytes: &[u8]) -> Option<String> {
     let (unit, rest): (fn([u8; 2]) -> u16, _) = match bytes {
         [0xff, 0xfe, rest @ ..] => (u16::from_le_bytes, rest),

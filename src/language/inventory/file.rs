@@ -6,20 +6,21 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::encoding::text_of;
+use super::encoding::{text_of, with_line_feeds};
 use super::hosts::Warning;
 use super::rules::Rules;
 use super::{Place, Problem, Source};
 
 /// The maximum size of an inventory or variables file: 10 000 hosts with 20 variables each take about 5 MiB.
-const MOST_BYTES: u64 = 16 * 1024 * 1024;
+pub(super) const MOST_BYTES: u64 = 16 * 1024 * 1024;
+
+/// The maximum depth of nested folders; otherwise a link to a parent folder would never end.
+pub(super) const FOLDER_DEPTH: usize = 16;
 
 /// The start of each message about a file that every user can change.
 const EVERY_USER: &str = "every user on this machine";
 
-/// Why an inventory can't be used.
-///
-/// No part of it is kept, because a part of an inventory would be a different cluster.
+/// Why an inventory, or one of its sources, can't be used.
 #[derive(Debug, thiserror::Error)]
 pub enum InventoryError {
     /// Its text is wrong at these places, of which there is at least one.
@@ -149,7 +150,7 @@ fn refuse_writable_by_others(path: &Path, mode: u32) -> Result<(), InventoryErro
 
 fn text_from(path: &Path, bytes: Vec<u8>, comments_may_be_odd: bool) -> Result<String, InventoryError> {
     let bytes = match text_of(bytes) {
-        Ok(text) => return Ok(text),
+        Ok(text) => return Ok(with_line_feeds(text)),
         Err(odd) => odd.into_bytes(),
     };
     let text = String::from_utf8_lossy(&bytes).into_owned();

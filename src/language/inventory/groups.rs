@@ -21,20 +21,25 @@ pub(super) enum Keys {
 
 /// Reads the groups at the top of a file into the inventory.
 ///
-/// Where Ansible warns and skips a part of the file (a group that is not a mapping, a misspelt `hosts:`), this function refuses the
-/// file: otherwise members of the cluster would silently be missing.
+/// Returns the parts that Ansible skips with a warning, although hosts may be in them: a group that is not a mapping, a misspelt `hosts:`.
 ///
 /// # Errors
-/// The first thing that is wrong.
+/// The first other thing that is wrong.
 pub(super) fn read_into(
     inventory: &mut Inventory,
     root: &Node,
     file: &Path,
     keys: Keys,
     warnings: &mut Vec<Warning>,
-) -> Result<(), Problem> {
-    let mut reader = GroupsReader { inventory, file, keys, warnings };
-    root.as_mapping().into_iter().flatten().try_for_each(|entry| reader.group(entry))
+) -> Result<Vec<Problem>, Problem> {
+    let mut reader = GroupsReader { inventory, file, keys, warnings, skipped: Vec::new() };
+    for entry in root.as_mapping().into_iter().flatten() {
+        match sections(entry) {
+            Ok(_) => reader.group(entry)?,
+            Err(problem) => reader.skipped.push(problem),
+        }
+    }
+    Ok(reader.skipped)
 }
 
 /// Reports a file that is not a mapping.
@@ -47,29 +52,20 @@ struct GroupsReader<'i> {
     file: &'i Path,
     keys: Keys,
     warnings: &'i mut Vec<Warning>,
+    skipped: Vec<Problem>,
 }
 
 impl GroupsReader<'_> {
     fn group(&mut self, entry: &Entry) -> Result<(), Problem> {
         let name = text_key(entry, self.keys, "group")?;
-        let sections = match &entry.value.value {
-            NodeValue::Null => &[],
-            NodeValue::Mapping(sections) => sections.as_slice(),
-            _ => {
-                let message =
-                    format!("group `{}` must be a mapping, found {}", names::visible(name), kind(&entry.value));
-                return Err(
-                    Problem::new(&entry.value.place, message).help("put the hosts of a group under its `hosts:`")
-                );
-            }
-        };
+        let sections = sections(entry)?;
         self.inventory.add_group(name, &entry.key_place)?;
         for section in sections {
             match section.key.as_str() {
                 "vars" => self.vars(name, section)?,
                 "children" => self.children(name, section)?,
                 "hosts" => self.hosts(name, section)?,
-                _ => self.unknown(name, section)?,
+                _ => self.unknown(name, section),
             }
         }
         Ok(())
@@ -119,15 +115,28 @@ impl GroupsReader<'_> {
         Ok(())
     }
 
-    /// Warns about an unknown key, which Ansible skips with a warning too; refuses a misspelt known key.
-    fn unknown(&mut self, group: &str, section: &Entry) -> Result<(), Problem> {
+    /// Warns about an unknown key, which Ansible skips with a warning too. A misspelt known key counts as a part that was not read.
+    fn unknown(&mut self, group: &str, section: &Entry) {
         let message = format!("unknown key `{}` in group `{}`", names::visible(&section.key), names::visible(group));
         if let Some(meant) = nearest(&section.key, SECTIONS) {
-            return Err(Problem::new(&section.key_place, message).help(format!("did you mean `{meant}`?")));
+            self.skipped.push(Problem::new(&section.key_place, message).help(format!("did you mean `{meant}`?")));
+            return;
         }
         let message = format!("{message}, skipped: a group has `hosts`, `children` and `vars`");
         self.warnings.push(Warning { message, place: Some(section.key_place.clone()) });
-        Ok(())
+    }
+}
+
+/// Returns the sections of a group.
+fn sections(group: &Entry) -> Result<&[Entry], Problem> {
+    match &group.value.value {
+        NodeValue::Null => Ok(&[]),
+        NodeValue::Mapping(sections) => Ok(sections),
+        _ => {
+            let message =
+                format!("group `{}` must be a mapping, found {}", names::visible(&group.key), kind(&group.value));
+            Err(Problem::new(&group.value.place, message).help("put the hosts of a group under its `hosts:`"))
+        }
     }
 }
 

@@ -4,6 +4,7 @@ pub(super) mod growth;
 pub(super) mod load;
 pub(super) mod pattern;
 mod precedence;
+pub(super) mod unread;
 
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet, VecDeque};
@@ -50,6 +51,8 @@ pub struct Inventory {
     pub(super) doubts: Vec<Warning>,
     /// The `host_vars` of this machine, under the names that the inventory does not mention.
     pub(super) of_implicit: IndexMap<&'static str, VarsFiles>,
+    unread: Vec<unread::Unread>,
+    has_whole_source: bool,
 }
 
 /// One host.
@@ -144,7 +147,15 @@ impl Inventory {
     /// Creates an inventory with the groups `all` and `ungrouped`, and no hosts.
     pub(super) fn new(surroundings: Surroundings) -> Self {
         let groups = IndexMap::from([("all".to_owned(), Group::new()), ("ungrouped".to_owned(), Group::new())]);
-        Self { hosts: IndexMap::new(), groups, surroundings, doubts: Vec::new(), of_implicit: IndexMap::new() }
+        Self {
+            hosts: IndexMap::new(),
+            groups,
+            surroundings,
+            doubts: Vec::new(),
+            of_implicit: IndexMap::new(),
+            unread: Vec::new(),
+            has_whole_source: false,
+        }
     }
 
     /// Returns the rules by which the inventory was read.

@@ -17,13 +17,15 @@ const MOST_PROBLEMS: usize = 20;
 /// Reads one INI source into the inventory.
 ///
 /// # Errors
-/// Every line that can't be read (at most 20), and groups that are named but never declared.
+/// Every line that can't be read (at most 20), and groups that are named but never declared. If the rules skip what is unreadable, the first such
+/// line ends the reading, as in Ansible: after a broken header, hosts would get into the wrong group.
 pub(super) fn read_into(
     inventory: &mut Inventory,
     source: &Arc<Source>,
     file: &Path,
     warnings: &mut Vec<Warning>,
 ) -> Result<(), Vec<Problem>> {
+    let most = if inventory.rules().skips_unreadable { 1 } else { MOST_PROBLEMS };
     let mut reader =
         IniReader { inventory, file, warnings, pending: IndexMap::new(), group: "ungrouped".into(), kind: Kind::Hosts };
     let mut problems = Vec::new();
@@ -33,7 +35,7 @@ pub(super) fn read_into(
         start += raw.len();
         if let Err(problem) = reader.line(&line) {
             problems.push(problem);
-            if problems.len() == MOST_PROBLEMS {
+            if problems.len() == most {
                 return Err(problems);
             }
         }

@@ -27,6 +27,7 @@ mod tags;
 mod toml_groups;
 mod truth;
 mod vars_files;
+mod vars_plugins;
 mod vault;
 mod words;
 mod written_path;
@@ -34,6 +35,8 @@ mod yaml;
 
 #[doc(hidden)]
 pub use dynamic::unwrapped;
+#[doc(hidden)]
+pub use encoding::with_line_feeds;
 pub use encoding::{read_text, text_of};
 pub use file::InventoryError;
 #[doc(hidden)]
@@ -45,6 +48,9 @@ pub use groups::kind;
 pub use hosts::growth::Growth;
 pub use hosts::load::Sources;
 pub use hosts::pattern::{Limit, PatternError, UnknownNames};
+pub use hosts::unread::Unread;
+#[doc(hidden)]
+pub use hosts::unread::is_of_clusters;
 pub use hosts::{Host, Inventory, Vars, Warning};
 #[doc(hidden)]
 pub use merging::merge;

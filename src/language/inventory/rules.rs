@@ -1,6 +1,6 @@
 //! Ansible's settings that decide how an inventory is read.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use regex::Regex;
 
@@ -33,6 +33,10 @@ pub struct Rules {
     pub vars_endings: Vec<String>,
     /// Whether `group_vars` and `host_vars` are read.
     pub reads_vars_files: bool,
+    /// `vars_plugins`: the folders with vars plugins, besides those of playbooks and roles.
+    pub vars_plugin_folders: Vec<PathBuf>,
+    /// `vars_plugins_enabled`, without `host_group_vars`.
+    pub vars_plugins: Vec<String>,
     /// `force_valid_group_names`.
     pub group_names: GroupNames,
     /// `host_pattern_mismatch`.
@@ -43,10 +47,10 @@ pub struct Rules {
     pub merges_hashes: bool,
     /// `unparsed_is_failed`: whether one source at least must be read.
     pub needs_one_source: bool,
-    /// `any_unparsed_is_failed`: whether an empty folder, or a file that no enabled plugin reads, is an error.
+    /// `any_unparsed_is_failed`: whether an empty folder is an error, and no source may be skipped.
     pub needs_all_sources: bool,
-    /// Whether a source that does not exist is skipped.
-    pub skips_missing: bool,
+    /// Whether a source that is missing or has a fault is skipped, from that fault on. [`Inventory::unread`](super::Inventory::unread) lists them.
+    pub skips_unreadable: bool,
     /// Whether likely mistakes that Ansible accepts are only warnings: a misspelt connection variable, an invalid port, a file that every user can change, an
     /// unknown name in a limit.
     pub is_lenient: bool,
@@ -65,13 +69,15 @@ impl Default for Rules {
             yaml_endings: YAML_ENDINGS.map(str::to_owned).into(),
             vars_endings: YAML_ENDINGS.map(str::to_owned).into(),
             reads_vars_files: true,
+            vars_plugin_folders: Vec::new(),
+            vars_plugins: Vec::new(),
             group_names: GroupNames::Warn,
             mismatch: Mismatch::Warn,
             precedence: Level::NAMED.map(|(_, level)| level).into(),
             merges_hashes: false,
             needs_one_source: false,
             needs_all_sources: false,
-            skips_missing: false,
+            skips_unreadable: false,
             is_lenient: false,
             shows_script_errors: true,
             plugin_options: Vec::new(),

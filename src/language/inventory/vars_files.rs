@@ -6,59 +6,105 @@ use std::collections::HashSet;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use super::file::{self, InventoryError, is_host_list, sorted};
+use super::file::{self, FOLDER_DEPTH, InventoryError, is_host_list, sorted};
 use super::hosts::{Inventory, Surroundings, Vars, Warning, check_variable};
 use super::rules::has_ending;
+use super::vars_plugins::{self, Base, Layer, Wanted};
 use super::{Entry, NodeValue, Problem, from_yaml, groups, merging};
-
-/// The maximum depth of nested folders below one name; otherwise a link to a parent folder would never end.
-const FOLDER_DEPTH: usize = 16;
 
 /// Reads the variables of every host and group, except those that are in `known`.
 ///
 /// # Errors
-/// The first file that can't be read or is not a mapping.
+/// The first file that can't be read or is not a mapping, or a vars plugin that fails.
 pub(super) fn read_into(
     inventory: &mut Inventory,
     known: Option<&Inventory>,
     warnings: &mut Vec<Warning>,
 ) -> Result<(), InventoryError> {
     let around = inventory.surroundings.clone();
-    if !around.rules.reads_vars_files {
-        return Ok(());
-    }
-    let is_new_group = |name: &str| known.is_none_or(|known| !known.groups.contains_key(name));
-    let is_new_host = |name: &str| known.is_none_or(|known| !known.hosts.contains_key(name));
-    let bases = inventory_bases(&around.sources).into_iter().map(|base| (base, false));
-    for (base, of_playbook) in bases.chain(around.playbook.iter().map(|base| (base.clone(), true))) {
-        let groups = Folder::open(base.join("group_vars"), &around)?;
-        let hosts = Folder::open(base.join("host_vars"), &around)?;
-        for (name, group) in inventory.groups.iter_mut().filter(|(name, _)| is_new_group(name)) {
-            let mut locked = Vec::new();
-            let vars = groups.vars_of(name, &mut locked, warnings)?;
-            group.files.add(vars, locked, of_playbook);
+    let of_inventory = inventory_bases(&around.sources).into_iter().map(|path| Base { path, of_playbook: false });
+    let of_playbook = around.playbook.iter().map(|path| Base { path: path.clone(), of_playbook: true });
+    let bases: Vec<Base> = of_inventory.chain(of_playbook).collect();
+    let wanted = wanted(inventory, known);
+    let mut given = vars_plugins::run(inventory, &bases, &wanted, warnings)?.into_iter();
+    for base in &bases {
+        let (before, after) = given.next().map(|given| (given.before, given.after)).unzip();
+        add_layer(inventory, before, base, &wanted);
+        if around.rules.reads_vars_files {
+            add_files(inventory, &around, base, &wanted, warnings)?;
         }
-        for (name, host) in inventory.hosts.iter_mut().filter(|(name, _)| is_new_host(name)) {
-            let mut locked = Vec::new();
-            let vars = hosts.vars_of(name, &mut locked, warnings)?;
-            // Most hosts have no file, and a hundred thousand of them would take 40 MB for nothing.
-            if !vars.is_empty() || !locked.is_empty() {
-                host.files.get_or_insert_default().add(vars, locked, of_playbook);
-            }
-        }
-        for name in inventory.implicit_names().into_iter().filter(|_| known.is_none()) {
-            let mut locked = Vec::new();
-            let vars = hosts.vars_of(name, &mut locked, warnings)?;
-            inventory.of_implicit.entry(name).or_default().add(vars, locked, of_playbook);
-        }
+        add_layer(inventory, after, base, &wanted);
     }
     Ok(())
+}
+
+fn wanted(inventory: &Inventory, known: Option<&Inventory>) -> Wanted {
+    let groups = inventory.group_names().filter(|name| known.is_none_or(|known| !known.groups.contains_key(*name)));
+    let hosts = inventory.host_names().filter(|name| known.is_none_or(|known| !known.hosts.contains_key(*name)));
+    let implicit = if known.is_none() { inventory.implicit_names() } else { Vec::new() };
+    Wanted {
+        groups: groups.map(str::to_owned).collect(),
+        hosts: hosts.map(str::to_owned).chain(implicit.into_iter().map(str::to_owned)).collect(),
+    }
+}
+
+/// Adds what `group_vars` and `host_vars` in one folder have.
+fn add_files(
+    inventory: &mut Inventory,
+    around: &Surroundings,
+    base: &Base,
+    wanted: &Wanted,
+    warnings: &mut Vec<Warning>,
+) -> Result<(), InventoryError> {
+    let groups = Folder::open(base.path.join("group_vars"), around)?;
+    let hosts = Folder::open(base.path.join("host_vars"), around)?;
+    for name in &wanted.groups {
+        let mut locked = Vec::new();
+        let vars = groups.vars_of(name, &mut locked, warnings)?;
+        add_to_group(inventory, name, vars, locked, base);
+    }
+    for name in &wanted.hosts {
+        let mut locked = Vec::new();
+        let vars = hosts.vars_of(name, &mut locked, warnings)?;
+        add_to_host(inventory, name, vars, locked, base);
+    }
+    Ok(())
+}
+
+/// Adds what vars plugins have given for one folder.
+fn add_layer(inventory: &mut Inventory, layer: Option<Layer>, base: &Base, wanted: &Wanted) {
+    let Some(Layer { mut groups, hosts }) = layer else { return };
+    for name in &wanted.groups {
+        add_to_group(inventory, name, groups.remove(name).unwrap_or_default(), Vec::new(), base);
+    }
+    for (name, vars) in hosts {
+        add_to_host(inventory, &name, vars, Vec::new(), base);
+    }
+}
+
+/// Adds even empty variables: their position in the list gives their precedence over those of other groups.
+fn add_to_group(inventory: &mut Inventory, name: &str, vars: Vars, locked: Vec<Problem>, base: &Base) {
+    if let Some(group) = inventory.groups.get_mut(name) {
+        group.files.add(vars, locked, base.of_playbook);
+    }
+}
+
+fn add_to_host(inventory: &mut Inventory, name: &str, vars: Vars, locked: Vec<Problem>, base: &Base) {
+    // Most hosts have no file, and a hundred thousand of them would take 40 MB for nothing.
+    if vars.is_empty() && locked.is_empty() {
+        return;
+    }
+    if let Some(host) = inventory.hosts.get_mut(name) {
+        host.files.get_or_insert_default().add(vars, locked, base.of_playbook);
+    } else if let Some(name) = inventory.implicit_names().into_iter().find(|implicit| *implicit == name) {
+        inventory.of_implicit.entry(name).or_default().add(vars, locked, base.of_playbook);
+    }
 }
 
 /// Returns the folders that may contain `group_vars` and `host_vars`: a source that is a folder, or the folder of a source file.
 ///
 /// A folder that occurs twice counts at its later position, where it would take precedence anyway.
-fn inventory_bases(sources: &[PathBuf]) -> Vec<PathBuf> {
+pub(super) fn inventory_bases(sources: &[PathBuf]) -> Vec<PathBuf> {
     let mut bases: Vec<PathBuf> = Vec::new();
     for source in sources.iter().filter(|source| !is_host_list(source)) {
         let base = match source.parent() {

@@ -1,5 +1,6 @@
 //! The reason for a failure in a few lines, for standard error when standard output goes to a file or nowhere.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -7,7 +8,7 @@ use parking_lot::Mutex;
 use super::hosts::{named, together};
 use super::value::lines;
 use super::{advice, escaped_line};
-use crate::events::{Event, Sink, SinkError, State, TaskFailure};
+use crate::events::{Counters, Event, Sink, SinkError, State, TaskFailure};
 
 /// The number of reasons that are shown, each with its hosts.
 const REASONS: usize = 3;
@@ -21,6 +22,11 @@ impl Brief {
     #[must_use]
     pub fn failed(&self) -> Vec<String> {
         failed(&self.0.lock()).cloned().collect()
+    }
+
+    /// Adds the counters of each host to those of earlier runs.
+    pub fn add_counters_to(&self, earlier: &mut BTreeMap<String, Counters>) {
+        self.0.lock().add_counters_to(earlier);
     }
 
     /// Returns what went wrong; `None` if nothing did.

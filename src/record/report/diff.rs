@@ -29,7 +29,8 @@ pub(super) fn shown(diff: &Diff, style: Style) -> String {
     let (before, after) = (escaped(&diff.before), escaped(&diff.after));
     let hunks = hunks(&before, &after);
     if hunks.is_empty() {
-        return format!("{path}: same content\n");
+        // An empty file may be new.
+        return format!("{path}: {}\n", if after.is_empty() { "empty" } else { "same content" });
     }
     let unified = format!("--- before: {path}\n+++ after: {path}\n{hunks}");
     let painted = unified.lines().map(|line| match line.chars().next() {
@@ -117,5 +118,6 @@ mod tests {
             assert_eq!(of(before, after), format!("{head}{hunks}"));
         }
         assert_eq!(of("a\n", "a\n"), "/x: same content\n");
+        assert_eq!(of("", ""), "/x: empty\n");
     }
 }

@@ -3,18 +3,16 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use super::unread::Unread;
 use super::{Inventory, Surroundings, Warning};
 use crate::ansible::Ansible;
-use crate::inventory::entry::hosts_from;
-use crate::inventory::file::{self, InventoryError, is_host_list, sorted};
+use crate::inventory::entry::{Hosts, hosts_from};
+use crate::inventory::file::{self, FOLDER_DEPTH, InventoryError, is_host_list, sorted};
 use crate::inventory::groups::{self, Keys};
 use crate::inventory::rules::{RANGES, Rules, has_ending};
 use crate::inventory::{
     Node, NodeValue, Place, Problem, Source, Vault, dynamic, from_yaml, ini, toml_groups, vars_files,
 };
-
-/// The maximum depth of nested folders in a source; otherwise a link to a parent folder would never end.
-const FOLDER_DEPTH: usize = 16;
 
 /// Everything that an inventory is read from.
 #[derive(Clone, Debug, Default)]
@@ -97,27 +95,36 @@ impl Inventory {
     /// Reads the inventory's sources again. Hosts that tasks have added are not in the result.
     ///
     /// # Errors
-    /// Those of [`Inventory::from_sources_by`].
+    /// Those of [`Inventory::from_sources_by`], and a fault in a source that had none before.
     pub fn read_again(&self) -> Result<(Self, Vec<Warning>), InventoryError> {
-        Self::read(self.surroundings.clone())
+        let (inventory, warnings) = Self::read(self.surroundings.clone())?;
+        let is_known = |new: &Unread| self.unread.iter().any(|old| old.source == new.source && !old.is_missing);
+        match inventory.unread.iter().find(|new| !new.is_missing && !is_known(new)) {
+            Some(new) => {
+                Err(InventoryError::file(&new.source, format!("cannot be read any more: {}", new.error), "correct it"))
+            }
+            None => Ok((inventory, warnings)),
+        }
     }
 
     fn read(surroundings: Surroundings) -> Result<(Self, Vec<Warning>), InventoryError> {
         let mut loader = Loader::new(&surroundings);
         for source in &surroundings.sources {
-            loader.source(source)?;
+            loader.source(source, 0)?;
         }
         if let Some((file, plugin)) = loader.plugin.take() {
             // A plugin may build on the hosts of all other sources.
-            loader.inventory = Self::new(surroundings.clone());
+            loader.inventory = Self { unread: loader.inventory.unread, ..Self::new(surroundings.clone()) };
             loader.by_ansible(&file, &plugin)?;
         }
         if surroundings.rules.needs_one_source && loader.parsed == 0 {
             let first = surroundings.sources.first().map_or(Path::new("inventory"), PathBuf::as_path);
+            let why = loader.inventory.unread.first().map(|unread| format!(": {}", unread.error)).unwrap_or_default();
             let help = "give an inventory, or switch the setting `unparsed_is_failed` off";
-            return Err(InventoryError::file(first, "no inventory was read", help));
+            return Err(InventoryError::file(first, format!("no inventory was read{why}"), help));
         }
-        let Loader { mut inventory, mut warnings, .. } = loader;
+        let Loader { mut inventory, mut warnings, parsed, .. } = loader;
+        inventory.has_whole_source = parsed > 0;
         let nowhere = Place::new(&Source::new("<inventory>", ""), 0, 0);
         inventory.settle(&nowhere)?;
         warnings.append(&mut inventory.doubts);
@@ -150,7 +157,7 @@ impl Inventory {
         let surroundings = Surroundings { rules: Arc::new(rules.clone()), ..Surroundings::default() };
         let mut loader = Loader { only_names: true, ..Loader::new(&surroundings) };
         for source in sources {
-            let _ = loader.source(source);
+            let _ = loader.source(source, 0);
         }
         loader.inventory.group_names().chain(loader.inventory.host_names()).map(str::to_owned).collect()
     }
@@ -165,8 +172,10 @@ struct Loader<'s> {
     plugin: Option<(PathBuf, Place)>,
     /// Whether scripts and files with faults are skipped.
     only_names: bool,
-    /// The number of files and host lists that were read.
+    /// The number of files and host lists that were read to their end.
     parsed: usize,
+    /// The folders of which no file was read to its end.
+    empty_folders: Vec<PathBuf>,
 }
 
 impl<'s> Loader<'s> {
@@ -179,6 +188,7 @@ impl<'s> Loader<'s> {
             plugin: None,
             only_names: false,
             parsed: 0,
+            empty_folders: Vec::new(),
         }
     }
 
@@ -188,32 +198,58 @@ impl<'s> Loader<'s> {
             Problem::new(plugin, "this is for an inventory plugin, which only Ansible has")
                 .help(format!("this needs ansible-core, but {why}"))
         })?;
-        // Ansible goes on without a source that it cannot read; a part of the hosts would be a different cluster.
-        if let Some(fault) = said.lines().find(|line| line.contains("Failed to parse") || line.starts_with("[ERROR]")) {
-            return Err(InventoryError::file(file, fault.trim(), "`ansible-inventory --list` shows more"));
-        }
         let listed = dynamic::read(Path::new("ansible-inventory"), &json)?;
         dynamic::read_into(&mut self.inventory, &listed, file, &mut self.warnings)?;
+        if self.has_lost_more(&said) {
+            let faults = said.lines().filter(|line| line.starts_with("[WARNING]") && line.contains(" to parse "));
+            let faults: Vec<&str> = faults.map(|line| line.trim_start_matches("[WARNING]:").trim()).collect();
+            self.parsed -= 1;
+            self.skip(file, InventoryError::file(file, faults.join("; "), "`ansible-inventory --list` shows more"))?;
+        }
         Ok(())
     }
 
-    fn source(&mut self, source: &Path) -> Result<(), InventoryError> {
-        if is_host_list(source) {
-            let Some(plugin) = self.rules.host_list_plugin() else { return self.unread(source) };
-            self.parsed += 1;
-            return Ok(self.host_list(source, plugin == RANGES)?);
+    /// Whether Ansible says that it has gone on without a source, other than an empty folder or one that is known to be unreadable.
+    fn has_lost_more(&self, said: &str) -> bool {
+        // Older releases wrap their warnings, even within a path.
+        let unwrapped = |text: &str| text.split_whitespace().collect::<String>();
+        let known = self.inventory.unread.iter().map(|unread| &unread.source).chain(&self.empty_folders);
+        let known: Vec<String> =
+            known.map(|path| unwrapped(&path.file_name().unwrap_or_default().to_string_lossy())).collect();
+        let said = unwrapped(said);
+        let mut lost = said.split("Unabletoparse").skip(1).filter_map(|rest| rest.split_once("asaninventorysource"));
+        lost.any(|(path, _)| !known.iter().any(|name| Path::new(path).ends_with(name)))
+    }
+
+    /// Reads a source, or a file or folder at that depth in one.
+    fn source(&mut self, source: &Path, depth: usize) -> Result<(), InventoryError> {
+        let read = match source {
+            _ if depth == 0 && is_host_list(source) => self.list(source),
+            _ if source == Path::new("/dev/null") => {
+                self.parsed += 1;
+                Ok(())
+            }
+            _ if source.is_dir() => self.folder(source, depth),
+            _ if source.try_exists().is_ok_and(|exists| !exists) => Err(InventoryError::missing(source)),
+            _ => self.file(source),
+        };
+        read.or_else(|error| self.skip(source, error))
+    }
+
+    /// Goes on without the rest of a source, if the rules allow it.
+    fn skip(&mut self, source: &Path, error: InventoryError) -> Result<(), InventoryError> {
+        if !self.only_names && (!self.rules.skips_unreadable || self.rules.needs_all_sources) {
+            return Err(error);
         }
-        if source == Path::new("/dev/null") {
-            self.parsed += 1;
-            return Ok(());
-        }
-        if source.exists() {
-            return if source.is_dir() { self.folder(source, 0) } else { self.file(source) };
-        }
-        if self.rules.skips_missing && !self.rules.needs_all_sources {
-            return Ok(());
-        }
-        Err(InventoryError::missing(source))
+        self.inventory.unread.push(Unread::new(source, error));
+        Ok(())
+    }
+
+    fn list(&mut self, source: &Path) -> Result<(), InventoryError> {
+        let Some(plugin) = self.rules.host_list_plugin() else { return self.unread(source) };
+        self.host_list(source, plugin == RANGES)?;
+        self.parsed += 1;
+        Ok(())
     }
 
     /// Reads all files and folders in a folder, in the byte order of their names.
@@ -224,18 +260,16 @@ impl<'s> Loader<'s> {
         }
         let before = self.parsed;
         for path in sorted(folder)? {
-            if self.rules.ignores(&path.file_name().unwrap_or_default().to_string_lossy()) {
-                continue;
-            }
-            if path.is_dir() {
-                self.folder(&path, depth + 1)?;
-            } else if let (Err(error), false) = (self.file(&path), self.only_names) {
-                return Err(error);
+            if !self.rules.ignores(&path.file_name().unwrap_or_default().to_string_lossy()) {
+                self.source(&path, depth + 1)?;
             }
         }
-        if self.rules.needs_all_sources && self.parsed == before {
-            let help = "remove the folder, or switch the setting `any_unparsed_is_failed` off";
-            return Err(InventoryError::file(folder, "this folder has no inventory", help));
+        if self.parsed == before {
+            if self.rules.needs_all_sources {
+                let help = "remove the folder, or switch the setting `any_unparsed_is_failed` off";
+                return Err(InventoryError::file(folder, "this folder has no inventory", help));
+            }
+            self.empty_folders.push(folder.to_path_buf());
         }
         Ok(())
     }
@@ -248,12 +282,7 @@ impl<'s> Loader<'s> {
             return Ok(());
         }
         let help = "add its plugin to `enable_plugins` in ansible.cfg";
-        let error = InventoryError::file(source, "no enabled inventory plugin reads this", help);
-        if self.rules.needs_all_sources || !self.rules.is_lenient {
-            return Err(error);
-        }
-        self.warnings.push(Warning { message: format!("{error}; {help}"), place: None });
-        Ok(())
+        Err(InventoryError::file(source, "no enabled inventory plugin reads this", help))
     }
 
     fn leave_to_ansible(&mut self, source: &Path, place: &Place) {
@@ -288,23 +317,35 @@ impl<'s> Loader<'s> {
             }
             Err(problem) => problem,
         };
-        self.ini(&source, &file).map_err(|error| if is_meant_as_yaml { fault.into() } else { error })
+        let before = is_meant_as_yaml.then(|| self.inventory.clone());
+        match (self.ini(&source, &file), before) {
+            (Err(_), Some(before)) => {
+                // Words of broken YAML must not stay as hosts.
+                self.inventory = before;
+                Err(fault.into())
+            }
+            (read, _) => read,
+        }
     }
 
     fn script(&mut self, path: &Path) -> Result<(), InventoryError> {
         if !self.rules.enables("script") {
             return self.unread(path);
         }
+        if !self.only_names {
+            dynamic::run_into(&mut self.inventory, path, &mut self.warnings)?;
+        }
         self.parsed += 1;
-        if self.only_names { Ok(()) } else { dynamic::run_into(&mut self.inventory, path, &mut self.warnings) }
+        Ok(())
     }
 
     fn ini(&mut self, source: &Arc<Source>, file: &Path) -> Result<(), InventoryError> {
         if !self.rules.enables("ini") {
             return self.unread(&source.name);
         }
+        ini::read_into(&mut self.inventory, source, file, &mut self.warnings).map_err(InventoryError::Text)?;
         self.parsed += 1;
-        ini::read_into(&mut self.inventory, source, file, &mut self.warnings).map_err(InventoryError::Text)
+        Ok(())
     }
 
     /// Reads the groups of a YAML or TOML file.
@@ -319,8 +360,9 @@ impl<'s> Loader<'s> {
         if !(self.rules.enables(plugin) || is_empty && self.rules.enables("ini")) {
             return self.unread(&root.place.source.name);
         }
+        let skipped = groups::read_into(&mut self.inventory, root, file, keys, &mut self.warnings)?;
         self.parsed += 1;
-        Ok(groups::read_into(&mut self.inventory, root, file, keys, &mut self.warnings)?)
+        if skipped.is_empty() { Ok(()) } else { Err(InventoryError::Text(skipped)) }
     }
 
     /// Reads a host list such as `a,b:22,`, whose names have ranges only if `has_ranges`.
@@ -336,12 +378,16 @@ impl<'s> Loader<'s> {
                 continue;
             }
             let place = Place::new(&source, at, at + name.len());
-            if !has_ranges && name.contains(['[', ']']) && !name.starts_with('[') {
-                return Err(Problem::new(&place, "a host list can't contain ranges").help(
-                    "write the range in an inventory file, or set ANSIBLE_INVENTORY_ENABLED=advanced_host_list",
-                ));
-            }
-            let hosts = hosts_from(name, &place)?;
+            let hosts = match listed_hosts(name, &place, has_ranges) {
+                // Ansible takes what it cannot expand for a name.
+                Err(problem) if self.rules.skips_unreadable && name.contains('[') => {
+                    self.warnings.push(
+                        Problem { message: format!("{}, so this is one name", problem.message), ..problem }.into(),
+                    );
+                    Hosts { names: vec![name.to_owned()], port: None }
+                }
+                hosts => hosts?,
+            };
             for host in &hosts.names {
                 if self.inventory.host(host).is_none() {
                     self.inventory.add_host(host, "ungrouped", hosts.port.as_ref(), &place, list)?;
@@ -350,6 +396,15 @@ impl<'s> Loader<'s> {
         }
         Ok(())
     }
+}
+
+/// Reads one entry of a host list.
+fn listed_hosts(name: &str, place: &Place, has_ranges: bool) -> Result<Hosts, Problem> {
+    if !has_ranges && name.contains(['[', ']']) && !name.starts_with('[') {
+        return Err(Problem::new(place, "a host list can't contain ranges")
+            .help("write the range in an inventory file, or set ANSIBLE_INVENTORY_ENABLED=advanced_host_list"));
+    }
+    hosts_from(name, place)
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ const PARTLY_QUOTED: &str =
 const UNCLOSED: &str = "a quote is not closed, in this line or above it";
 const BACKSLASH: &str = "in double quotes, a backslash begins an escape: use single quotes, or write `\\\\`";
 const SIGN: &str = "a text that begins with one of `[ { * & ! % @ > |` needs quotes";
+const COMMENT: &str = "a comment begins with `#`, also in JSON; `//` and `/*` are read as text";
 const INDENTATION: &str = "check the indentation, here and in the line above: the keys of a mapping start in the same column, \
     and a space follows each colon";
 
@@ -17,6 +18,9 @@ pub(super) fn help(text: &str, at: usize, said: &str) -> Option<&'static str> {
     let line = format!("{start}{}", rest.lines().next().unwrap_or_default());
     let value = value_of(&line);
     let is_in_value = start.len() >= line.len() - value.len();
+    if [above.rsplit('\n').next().unwrap_or_default(), &line].iter().any(|line| is_foreign_comment(line)) {
+        return Some(COMMENT);
+    }
     if said.contains("escape character") || said.contains("hexadecimal") {
         return Some(BACKSLASH);
     }
@@ -48,6 +52,10 @@ pub(super) fn help(text: &str, at: usize, said: &str) -> Option<&'static str> {
         .iter()
         .any(|part| said.contains(part))
         .then_some(INDENTATION)
+}
+
+fn is_foreign_comment(line: &str) -> bool {
+    ["// ", "/* "].iter().any(|start| line.trim_start().starts_with(start))
 }
 
 /// Returns the value in a line: what follows the first key, or the dashes of lists.

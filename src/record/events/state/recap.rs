@@ -1,5 +1,7 @@
 //! The recap: what became of each host's tasks, counted as Ansible counts.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Map, Value};
 
 use super::State;
@@ -27,6 +29,18 @@ pub struct Counters {
     pub ignored: u32,
 }
 
+impl std::ops::AddAssign for Counters {
+    fn add_assign(&mut self, more: Self) {
+        self.ok += more.ok;
+        self.changed += more.changed;
+        self.unreachable += more.unreachable;
+        self.failed += more.failed;
+        self.skipped += more.skipped;
+        self.rescued += more.rescued;
+        self.ignored += more.ignored;
+    }
+}
+
 /// A task that failed on a host, or could not reach it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TaskFailure {
@@ -52,6 +66,13 @@ impl TaskFailure {
 }
 
 impl State {
+    /// Adds the counters of each host to those of earlier runs.
+    pub fn add_counters_to(&self, earlier: &mut BTreeMap<String, Counters>) {
+        for (host, counters) in &self.recap {
+            *earlier.entry(host.clone()).or_default() += *counters;
+        }
+    }
+
     /// Returns why a host failed last.
     #[must_use]
     pub fn why_failed(&self, host: &str) -> Option<&str> {

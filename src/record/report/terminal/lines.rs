@@ -1,11 +1,11 @@
 //! Formats each event as lines in the form that Ansible's users know.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
 use serde_json::{Map, Value};
 
 use super::{Look, summary};
-use crate::events::{Diff, Event, Fault, Kind, State, Status, VERBOSE_ALWAYS, cause_in};
+use crate::events::{Counters, Diff, Event, Fault, Kind, State, Status, VERBOSE_ALWAYS, cause_in};
 use crate::report::style::Tone;
 use crate::report::value::{self, line};
 use crate::report::{advice, diff};
@@ -28,6 +28,8 @@ pub(super) struct Lines {
     hides_skipped: bool,
     /// The banner of a task of which nothing was shown yet, if hosts are left out.
     title: String,
+    /// What earlier playbooks of the same command have counted.
+    pub(super) counted_earlier: BTreeMap<String, Counters>,
 }
 
 /// The result of a task or item, as far as its line needs it.
@@ -56,6 +58,7 @@ impl Lines {
             hides_ok: false,
             hides_skipped: false,
             title: String::new(),
+            counted_earlier: BTreeMap::new(),
         }
     }
 
@@ -201,7 +204,7 @@ impl Lines {
                 let others = if self.state.hosts.iter().all(is_lost) { "" } else { ": no later host is touched" };
                 self.say(Tone::Failed, &format!("\nHALTED{others}"))
             }
-            Kind::RunEnded { .. } => summary::of(&self.state, &self.look),
+            Kind::RunEnded { .. } => summary::of(&self.state, self.counted_earlier.clone(), &self.look),
             Kind::Invoked { .. }
             | Kind::TaskTracked(_)
             | Kind::HandlersDue { .. }

@@ -4,12 +4,13 @@ mod lines;
 mod progress;
 mod summary;
 
+use std::collections::BTreeMap;
 use std::io::{IsTerminal, Stdout, Write, stderr, stdout};
 
 use self::lines::Lines;
 use self::progress::Progress;
 use super::{Head, Style, lost};
-use crate::events::{Event, Sink, SinkError};
+use crate::events::{Counters, Event, Sink, SinkError};
 pub use summary::duration;
 pub(super) use summary::{downgraded, upgraded};
 
@@ -70,6 +71,13 @@ impl<W: Write + Send> Terminal<W> {
     #[must_use]
     pub fn hiding(mut self, ok: bool, skipped: bool) -> Self {
         self.lines.hide(ok, skipped);
+        self
+    }
+
+    /// Includes what earlier playbooks of the same command have counted in the recap.
+    #[must_use]
+    pub fn counting_from(mut self, earlier: BTreeMap<String, Counters>) -> Self {
+        self.lines.counted_earlier = earlier;
         self
     }
 

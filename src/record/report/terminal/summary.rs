@@ -1,5 +1,6 @@
 //! The end of a run: Ansible's recap, the results of rolling plays, why the run stopped, and what to do next.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use comfy_table::{Table, presets};
@@ -16,9 +17,10 @@ use crate::report::value::{line, lines, of_cluster, of_stop_to_come};
 /// With more hosts than this, the lines of those that failed are far up, and their lines of the recap stand among many others.
 const SEEN_AT_ONCE: usize = 16;
 
-/// Returns the complete summary, for people.
-pub(super) fn of(state: &State, look: &Look) -> String {
-    let mut out = banner("PLAY RECAP", look.width) + &came_to(state, look);
+/// Returns the complete summary, for people. The recap starts from what earlier playbooks have `counted`.
+pub(super) fn of(state: &State, mut counted: BTreeMap<String, Counters>, look: &Look) -> String {
+    state.add_counters_to(&mut counted);
+    let mut out = banner("PLAY RECAP", look.width) + &came_to(state, &counted, look);
     if state.recap.len() > SEEN_AT_ONCE {
         let failures = failures(state, "");
         if !failures.is_empty() {
@@ -53,9 +55,9 @@ pub(super) fn of(state: &State, look: &Look) -> String {
 }
 
 /// Returns the recap, and the results of rolling plays so far.
-fn came_to(state: &State, look: &Look) -> String {
+fn came_to(state: &State, recap: &BTreeMap<String, Counters>, look: &Look) -> String {
     let mut out = String::new();
-    for (host, counters) in &state.recap {
+    for (host, counters) in recap {
         out.push_str(&recap_line(&line(host), counters, look.style));
     }
     out.push('\n');
@@ -96,7 +98,7 @@ fn halted(state: &State, look: &Look) -> String {
 /// Returns the summary of a run without a last event.
 pub(super) fn left_open(state: &State, look: &Look, goes_on: bool) -> String {
     let title = if goes_on { "SO FAR" } else { "INTERRUPTED" };
-    let mut out = banner(title, look.width) + &came_to(state, look) + "HOSTS\n";
+    let mut out = banner(title, look.width) + &came_to(state, &state.recap, look) + "HOSTS\n";
     for (host, standing) in state.standings() {
         let (tone, more) = match standing {
             Standing::Done => (Tone::Ok, String::new()),
