@@ -281,16 +281,17 @@ fn a_misspelt_host_or_group_is_shown_with_a_caret_and_the_nearest_name() {
     let quorate = Quorate::new();
     let play = "- hosts: ectd\n  gather_facts: false\n";
     quorate.file("inv.ini", "[etcd]\nn1\n").file("p.yml", play).file("q.yml", &play.replace("ectd", "all:!ectd"));
-    for (line, marked) in [
-        ("run p.yml", "1 | - hosts: ectd\n  |          ^^^^\n"),
-        ("run p.yml --limit n1", "1 | - hosts: ectd\n  |          ^^^^\n"),
-        ("run ping --limit n1,ectd", "1 | n1,ectd\n  |    ^^^^\n"),
-        ("exec all:&ectd -m ping", "1 | all:&ectd\n  |      ^^^^\n"),
-        ("status --group ectd", "1 | ectd\n  | ^^^^\n"),
+    for (line, exit, marked) in [
+        ("run p.yml", 0, "1 | - hosts: ectd\n  |          ^^^^\n"),
+        ("run p.yml --strict", 5, "1 | - hosts: ectd\n  |          ^^^^\n"),
+        ("run p.yml --limit n1", 0, "1 | - hosts: ectd\n  |          ^^^^\n"),
+        ("run ping --limit n1,ectd", 5, "1 | n1,ectd\n  |    ^^^^\n"),
+        ("exec all:&ectd -m ping", 0, "1 | all:&ectd\n  |      ^^^^\n"),
+        ("status --group ectd", 5, "1 | ectd\n  | ^^^^\n"),
     ] {
         let output = quorate.run(&format!("{line} -i inv.ini").split(' ').collect::<Vec<_>>());
         let text = stderr(&output);
-        assert_eq!(code(&output), 5, "{line}: {text}");
+        assert_eq!(code(&output), exit, "{line}: {text}");
         assert!(text.contains(marked) && text.contains("help: did you mean `etcd`?"), "{line}: {text}");
     }
     // As in Ansible, the play runs if it has other hosts.

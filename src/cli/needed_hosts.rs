@@ -1,7 +1,7 @@
 //! Decides whether a prepared run can do without the hosts that it lacks.
 
 use super::arguments::Connection;
-use super::console::{self, refuse};
+use super::console::refuse;
 use super::exit::Exit;
 use super::{diagnostic, inventories};
 use crate::engine::Run;
@@ -47,16 +47,17 @@ pub(super) fn require_hosts(connection: &Connection, run: &Run) -> Result<(), Ex
     if run.plays().is_empty() || run.plays().iter().any(|play| !play.hosts.is_empty()) {
         return Ok(());
     }
+    let problems = run.plays().iter().filter_map(|play| play.without_hosts.clone());
+    let problems = problems.map(|why| Problem { message: format!("no hosts to run on: {}", why.message), ..why });
+    let problems: Vec<Problem> = problems.collect();
     if !needs_all(connection, run) && !run.playbook.plays.iter().any(|play| is_emptied_by_limit(run, play)) {
-        console::warn("no hosts to run on, so nothing is done");
+        diagnostic::warn_of(&problems, "; nothing is done");
         return Ok(());
     }
     if run.options.inventory_sources.is_empty() {
         return Err(inventories::none_given());
     }
-    let problems = run.plays().iter().filter_map(|play| play.without_hosts.clone());
-    let problems = problems.map(|why| Problem { message: format!("no hosts to run on: {}", why.message), ..why });
-    Err(diagnostic::refuse(&problems.collect::<Vec<_>>()))
+    Err(diagnostic::refuse(&problems))
 }
 
 /// Whether the command needs all of its sources, and a host. Those that Ansible does not have, such as `status`, always do.

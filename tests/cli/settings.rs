@@ -21,12 +21,12 @@ fn failed_hosts_are_kept_for_a_retry() {
     let quorate = quorate();
     quorate.file(
         "ansible.cfg",
-        "[defaults]\nretry_files_enabled = yes\nretry_files_save_path = kept\nvars_plugins = own\n",
+        "[defaults]\nretry_files_enabled = yes\nretry_files_save_path = kept\nbecome_plugins = own\n",
     );
     let output = quorate.run(&["run", "p.yml", "-i", "hosts", "-e", "fails=1", "-l", "h2"]);
     assert_eq!(code(&output), 2);
     assert!(stderr(&output).contains("to retry, use: --limit @"), "{}", stderr(&output));
-    assert!(stderr(&output).contains("ansible.cfg: ignored: vars_plugins"), "{}", stderr(&output));
+    assert!(stderr(&output).contains("ansible.cfg: ignored: become_plugins"), "{}", stderr(&output));
     assert_eq!(fs::read_to_string(quorate.folder.path().join("kept/p.retry")).unwrap(), "h2\n");
     let again = quorate.run(&["run", "p.yml", "-i", "hosts", "-l", "@kept/p.retry"]);
     assert!(code(&again) == 0 && !stdout(&again).contains("h1 "), "{}", stdout(&again));
