@@ -17,6 +17,7 @@ ANSWER = os.fdopen(os.dup(1), "w", encoding="utf-8")
 os.dup2(2, 1)  # plugins may print
 
 from ansible.inventory.data import InventoryData  # noqa: E402
+from ansible.inventory.host import Host  # noqa: E402
 from ansible.parsing.dataloader import DataLoader  # noqa: E402
 from ansible.plugins import loader as plugins  # noqa: E402
 from ansible.utils.collection_loader import AnsibleCollectionConfig  # noqa: E402
@@ -81,7 +82,7 @@ def main() -> None:
     loader.set_basedir(REQUEST["playbook_dir"])
     entities = {
         "groups": [inventory.groups[name] for name in REQUEST["wanted_groups"] if name in inventory.groups],
-        "hosts": [inventory.get_host(name) for name in REQUEST["wanted_hosts"]],
+        "hosts": [inventory.hosts.get(name) or Host(name) for name in REQUEST["wanted_hosts"]],
     }
     with ANSWER:
         ANSWER.write(json.dumps([layers(loader, base, entities) for base in REQUEST["bases"]], **ENCODING))
