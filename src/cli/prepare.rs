@@ -36,9 +36,6 @@ pub(super) fn options(
 ) -> Result<Options, Exit> {
     let folder = state.run(id).map_err(|error| refuse(error.fault(), &error.to_string()))?;
     let mut options = Options::new(what, id, folder);
-    // Arguments that are not UTF-8 cannot be recorded; such a run has to be repeated by hand.
-    let arguments: Option<Vec<String>> = std::env::args_os().skip(1).map(|word| word.into_string().ok()).collect();
-    options.arguments = arguments.unwrap_or_default();
     options.folder = std::env::current_dir().unwrap_or_default();
     options.inventory_dir = inventory_dir(&connection.inventory);
     options.inventory_sources = connection.inventory.iter().map(|source| whole(source)).collect();
@@ -63,6 +60,11 @@ pub(super) fn options(
     options.become_settings.clone_from(&connection.defaults.r#become);
     options.host_key_checking = !connection.defaults.accepts_new_keys;
     Ok(options)
+}
+
+/// Returns the command's arguments for its journal. Those that are not UTF-8 cannot be recorded; such a run has to be repeated by hand.
+pub(super) fn arguments() -> Vec<String> {
+    std::env::args_os().skip(1).map(|word| word.into_string().ok()).collect::<Option<_>>().unwrap_or_default()
 }
 
 /// A run with one play that is not in a file, and that has passed the static checks.
@@ -94,6 +96,7 @@ impl OneTask {
             inventories::read(connection, Reader { playbook: &playbook, folder, ansible: &search.ansible })?;
         let (state, id) = new_run(output)?;
         let mut options = options(what, connection, search, &state, &id)?;
+        options.arguments = arguments();
         what.clone_into(&mut options.command);
         options.playbook_folder = folder.map(Path::to_path_buf);
         options.search.playbook = folder.unwrap_or(Path::new("")).to_path_buf();

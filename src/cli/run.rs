@@ -193,6 +193,10 @@ impl<'a> Prepared<'a> {
         let (state, id) = prepare::new_run(output)?;
         let mut options = options(connection, part, path, search, &state, &id)?;
         options.verbosity = output.verbose;
+        // A listing has no journal, and may name thousands of playbooks. It needs the arguments only to say where a tag comes from.
+        if inventories.is_none() || !options.tags.only.is_empty() || !options.tags.skip.is_empty() {
+            options.arguments = prepare::arguments();
+        }
         set(&mut options);
         let backlog = Backlog::of(&state, path, connection.ssh_config.as_deref());
         if asks {
