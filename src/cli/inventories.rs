@@ -73,7 +73,7 @@ fn load(connection: &Connection, reader: Reader<'_>) -> Result<Loaded, Exit> {
     let (vault, ansible) = (connection.vault.vault.clone(), reader.ansible.clone());
     let sources = Sources { paths: &paths, playbook_dir: reader.folder, vault, ansible };
     let mut rules = for_plugins(&connection.inventories.rules, &connection.extra_vars, false);
-    rules.skips_unreadable = !needs_all(connection, reader.playbook);
+    rules.skips_missing = !needs_all(connection, reader.playbook);
     rules.is_lenient &= !is_for_clusters(reader.playbook);
     Inventory::from_sources_by(&sources, &rules).map_err(|error| fault(&error))
 }

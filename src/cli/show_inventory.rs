@@ -22,7 +22,7 @@ fn shown(arguments: &Arguments) -> Result<Exit, Exit> {
     passwords.settings = vault;
     vault_passwords::open(&mut passwords)?;
     let mut rules = inventories::for_plugins(&set.rules, &arguments.extra_vars, arguments.flush_cache);
-    rules.skips_unreadable = true;
+    rules.skips_missing = true;
     let manner = Manner {
         extra: inputs::variables(&arguments.extra_vars, &passwords.vault, &rules)?,
         format: arguments.yaml.then_some(Format::Yaml).or(arguments.toml.then_some(Format::Toml)),

@@ -356,7 +356,7 @@ pub(crate) fn check<G: Ground>(
     ground: impl FnOnce(&Path, &[&str]) -> G,
     installed: Option<(&Path, &Path)>,
 ) -> Vec<String> {
-    let case: Value = serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();
+    let case: Value = recorded(path);
     let dir = tempfile::tempdir().unwrap();
     let named = |key: &str| case[key].as_array().into_iter().flatten().filter_map(Value::as_str);
     let ground = ground(dir.path(), &named("packages").collect::<Vec<_>>());
@@ -440,4 +440,15 @@ pub(crate) fn check<G: Ground>(
         }
     }
     wrong
+}
+
+/// Reads a case. A whole number above 64 bits is text in quorate, and must have all the digits that Ansible gave.
+fn recorded(path: &Path) -> Value {
+    let text = std::fs::read_to_string(path).unwrap();
+    let token = regex::Regex::new(r#""(?:[^"\\]|\\.)*"|[-+.0-9eE]+"#).unwrap();
+    let exact = token.replace_all(&text, |found: &regex::Captures<'_>| {
+        let is_large = found[0].bytes().all(|byte| byte.is_ascii_digit()) && found[0].parse::<u64>().is_err();
+        if is_large { format!("\"{}\"", &found[0]) } else { found[0].to_owned() }
+    });
+    serde_json::from_str(&exact).unwrap()
 }

@@ -37,7 +37,7 @@ impl<'r> BeforePlay<'r> {
 
     /// Whether the play gathers facts with other modules than `setup`, which may return any.
     pub(super) fn has_own_fact_modules(&self) -> bool {
-        self.play.gathering.task.is_some() && self.scopes().any(|scope| scope.get("ansible_facts_modules").is_some())
+        self.scopes().any(|scope| scope.get("ansible_facts_modules").is_some())
     }
 
     /// Returns the variables of each host of the play.

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::encoding::{text_of, with_line_feeds};
-use super::hosts::Warning;
 use super::rules::Rules;
+use super::warning::Warning;
 use super::{Place, Problem, Source};
 
 /// The maximum size of an inventory or variables file: 10 000 hosts with 20 variables each take about 5 MiB.

@@ -15,6 +15,8 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::range::MOST_HOSTS;
 use super::rules::{GroupNames, Rules};
+use super::skipped::Unread;
+pub(super) use super::warning::Warning;
 use super::{Node, NodeValue, Place, Problem, Vault, merging, names};
 use crate::ansible::Ansible;
 
@@ -23,22 +25,6 @@ pub type Vars = IndexMap<String, Node>;
 
 /// The maximum depth of nested groups; real inventories have about five levels.
 const GROUP_DEPTH: usize = 64;
-
-/// Something in an inventory that is not wrong but may not be intended.
-#[derive(Clone, Debug)]
-pub struct Warning {
-    /// What may not be intended.
-    pub message: String,
-    /// Where, if it is at one place.
-    pub place: Option<Place>,
-}
-
-impl From<Problem> for Warning {
-    fn from(problem: Problem) -> Self {
-        let help = problem.help.map(|help| format!("; {help}")).unwrap_or_default();
-        Self { message: format!("{}{help}", problem.message), place: Some(problem.place) }
-    }
-}
 
 /// The hosts and groups of an inventory with their variables, in the order in which they are first mentioned.
 #[derive(Clone, Debug)]
@@ -51,7 +37,7 @@ pub struct Inventory {
     pub(super) doubts: Vec<Warning>,
     /// The `host_vars` of this machine, under the names that the inventory does not mention.
     pub(super) of_implicit: IndexMap<&'static str, VarsFiles>,
-    unread: Vec<unread::Unread>,
+    unread: Vec<Unread>,
     has_whole_source: bool,
 }
 

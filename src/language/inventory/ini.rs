@@ -25,7 +25,7 @@ pub(super) fn read_into(
     file: &Path,
     warnings: &mut Vec<Warning>,
 ) -> Result<(), Vec<Problem>> {
-    let most = if inventory.rules().skips_unreadable { 1 } else { MOST_PROBLEMS };
+    let most = if inventory.rules().skips_missing { 1 } else { MOST_PROBLEMS };
     let mut reader =
         IniReader { inventory, file, warnings, pending: IndexMap::new(), group: "ungrouped".into(), kind: Kind::Hosts };
     let mut problems = Vec::new();

@@ -22,6 +22,7 @@ pub mod python;
 mod range;
 mod rules;
 pub(crate) mod scalar;
+mod skipped;
 mod source;
 mod tags;
 mod toml_groups;
@@ -29,6 +30,7 @@ mod truth;
 mod vars_files;
 mod vars_plugins;
 mod vault;
+mod warning;
 mod words;
 mod written_path;
 mod yaml;
@@ -48,19 +50,20 @@ pub use groups::kind;
 pub use hosts::growth::Growth;
 pub use hosts::load::Sources;
 pub use hosts::pattern::{Limit, PatternError, UnknownNames};
-pub use hosts::unread::Unread;
 #[doc(hidden)]
 pub use hosts::unread::is_of_clusters;
-pub use hosts::{Host, Inventory, Vars, Warning};
+pub use hosts::{Host, Inventory, Vars};
 #[doc(hidden)]
 pub use merging::merge;
 pub use node::{Entry, Node, NodeValue, ScalarStyle};
 pub use rules::{GroupNames, Level, Mismatch, Rules};
+pub use skipped::Unread;
 pub use source::{Place, Problem, Source, nearest};
 pub use truth::truth;
 #[doc(hidden)]
 pub use vault::MASK;
 pub use vault::{DEFAULT_ID, Vault, VaultError, VaultKey, VaultKeys, is_encrypted};
+pub use warning::Warning;
 pub use written_path::written_path;
 pub(crate) use yaml::from_yaml_quietly;
 #[doc(hidden)]

@@ -50,7 +50,7 @@ pub struct Rules {
     /// `any_unparsed_is_failed`: whether an empty folder is an error, and no source may be skipped.
     pub needs_all_sources: bool,
     /// Whether a source that is missing or has a fault is skipped, from that fault on. [`Inventory::unread`](super::Inventory::unread) lists them.
-    pub skips_unreadable: bool,
+    pub skips_missing: bool,
     /// Whether likely mistakes that Ansible accepts are only warnings: a misspelt connection variable, an invalid port, a file that every user can change, an
     /// unknown name in a limit.
     pub is_lenient: bool,
@@ -77,7 +77,7 @@ impl Default for Rules {
             merges_hashes: false,
             needs_one_source: false,
             needs_all_sources: false,
-            skips_unreadable: false,
+            skips_missing: false,
             is_lenient: false,
             shows_script_errors: true,
             plugin_options: Vec::new(),

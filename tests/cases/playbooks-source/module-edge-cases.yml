@@ -20,6 +20,8 @@ files:
         ignore_errors: yes
       - lineinfile: {path: "{{ d }}/pb.yml", line: "#", validate: "test %s = a"}
         register: invalid_line
+        # quorate also returns the output of the command.
+        no_log: yes
         ignore_errors: yes
       - copy: {content: "100%", dest: "{{ d }}/full", validate: "grep -qx 100%% %s"}
       - unarchive: {src: missing.tar, dest: "{{ d }}", remote_src: yes}

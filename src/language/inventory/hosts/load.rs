@@ -3,13 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::unread::Unread;
 use super::{Inventory, Surroundings, Warning};
 use crate::ansible::Ansible;
 use crate::inventory::entry::{Hosts, hosts_from};
 use crate::inventory::file::{self, FOLDER_DEPTH, InventoryError, is_host_list, sorted};
 use crate::inventory::groups::{self, Keys};
 use crate::inventory::rules::{RANGES, Rules, has_ending};
+use crate::inventory::skipped::Unread;
 use crate::inventory::{
     Node, NodeValue, Place, Problem, Source, Vault, dynamic, from_yaml, ini, toml_groups, vars_files,
 };
@@ -238,7 +238,7 @@ impl<'s> Loader<'s> {
 
     /// Goes on without the rest of a source, if the rules allow it.
     fn skip(&mut self, source: &Path, error: InventoryError) -> Result<(), InventoryError> {
-        if !self.only_names && (!self.rules.skips_unreadable || self.rules.needs_all_sources) {
+        if !self.only_names && (!self.rules.skips_missing || self.rules.needs_all_sources) {
             return Err(error);
         }
         self.inventory.unread.push(Unread::new(source, error));
@@ -380,7 +380,7 @@ impl<'s> Loader<'s> {
             let place = Place::new(&source, at, at + name.len());
             let hosts = match listed_hosts(name, &place, has_ranges) {
                 // Ansible takes what it cannot expand for a name.
-                Err(problem) if self.rules.skips_unreadable && name.contains('[') => {
+                Err(problem) if self.rules.skips_missing && name.contains('[') => {
                     self.warnings.push(
                         Problem { message: format!("{}, so this is one name", problem.message), ..problem }.into(),
                     );

@@ -4,38 +4,20 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::Inventory;
-use crate::inventory::file::{self, FOLDER_DEPTH, InventoryError, is_host_list, sorted};
+use crate::inventory::file::{self, FOLDER_DEPTH, is_host_list, sorted};
+use crate::inventory::skipped::Unread;
 use crate::inventory::vars_files::inventory_bases;
 use crate::inventory::{Source, Vault, nearest, text_of};
 
 /// Prefixes of the variables by which guards find and ask the members of clusters.
 const OF_CLUSTERS: [&str; 2] = ["quorate_", "etcd_"];
 
-/// A source that could not be read, or only in part.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Unread {
-    /// The file, the folder or the host list.
-    pub source: PathBuf,
-    /// What is wrong with it.
-    pub error: Arc<InventoryError>,
-    /// Whether it does not exist.
-    pub is_missing: bool,
-}
-
-impl Unread {
-    pub(super) fn new(source: &Path, error: InventoryError) -> Self {
-        let is_missing = !is_host_list(source) && source.try_exists().is_ok_and(|exists| !exists);
-        Self { source: source.to_path_buf(), error: Arc::new(error), is_missing }
+/// Whether a source has variables for clusters, or may have. For a path that does not exist, the one that was probably meant counts.
+fn may_hide_cluster(unread: &Unread, vault: &Vault) -> bool {
+    if unread.is_missing {
+        return meant(&unread.source).is_some_and(|meant| may_describe_cluster(&meant, vault, 0));
     }
-
-    /// Whether it has variables for clusters, or may have. For a path that does not exist, the one that was probably meant counts.
-    fn may_describe_cluster(&self, vault: &Vault) -> bool {
-        if self.is_missing {
-            return meant(&self.source).is_some_and(|meant| may_describe_cluster(&meant, vault, 0));
-        }
-        !is_host_list(&self.source) && may_describe_cluster(&self.source, vault, 0)
-    }
+    !is_host_list(&unread.source) && may_describe_cluster(&unread.source, vault, 0)
 }
 
 /// Whether a variable is one by which guards find and ask the members of clusters.
@@ -66,7 +48,7 @@ impl Inventory {
             return false;
         }
         let is_for_plugin = around.rules.has_foreign_plugin() && self.unread.iter().any(|unread| !unread.is_missing);
-        if is_for_plugin || self.unread.iter().any(|unread| unread.may_describe_cluster(&around.vault)) {
+        if is_for_plugin || self.unread.iter().any(|unread| may_hide_cluster(unread, &around.vault)) {
             return true;
         }
         // This is the same as a run without an inventory.
