@@ -128,7 +128,9 @@ pub(super) fn wrong_path(inventory: &Inventory) -> Option<InventoryError> {
 pub(super) fn warn_of_unread(inventory: &Inventory) {
     for unread in inventory.unread() {
         match &*unread.error {
-            InventoryError::Text(problems) => diagnostic::warn_of(problems, "; this inventory is not read completely"),
+            InventoryError::Text(problems) => {
+                diagnostic::warn_of(problems, "; the rest of this inventory may be missing from the run")
+            }
             error @ InventoryError::File { help: Some(help), .. } => console::warn(&format!("skipped {error}; {help}")),
             error => console::warn(&format!("skipped {error}")),
         }

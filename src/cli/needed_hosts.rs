@@ -51,7 +51,11 @@ pub(super) fn require_hosts(connection: &Connection, run: &Run) -> Result<(), Ex
     let problems = problems.map(|why| Problem { message: format!("no hosts to run on: {}", why.message), ..why });
     let problems: Vec<Problem> = problems.collect();
     if !needs_all(connection, run) && !run.playbook.plays.iter().any(|play| is_emptied_by_limit(run, play)) {
-        diagnostic::warn_of(&problems, "; nothing is done");
+        let is_unnamed = run.options.inventory_sources.is_empty();
+        diagnostic::warn_of(
+            &problems,
+            if is_unnamed { "; nothing is done without `-i INVENTORY`" } else { "; nothing is done" },
+        );
         return Ok(());
     }
     if run.options.inventory_sources.is_empty() {

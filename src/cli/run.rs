@@ -81,7 +81,8 @@ pub(super) fn all(arguments: &Arguments, first: usize, resumed: Option<&Resumed<
             };
             let prepared = prepared(arguments, path, &row).and_then(|prepared| {
                 // `quorate job check` says whether the job would run.
-                if arguments.job.is_some() || (arguments.syntax_check && arguments.part.limit.is_some()) {
+                let is_demanding = arguments.part.strict || arguments.part.limit.is_some();
+                if arguments.job.is_some() || (arguments.syntax_check && is_demanding) {
                     require_hosts(&arguments.connection, &prepared.run)?;
                 }
                 Ok(prepared)

@@ -55,6 +55,13 @@ fn localhost_needs_no_inventory_and_a_run_without_any_host_is_a_warning() {
     quorate.ending(5, "run all.yml -i nowhere");
     assert!(stderr(&quorate.ending(0, "run all.yml --syntax-check")).contains("no inventory given"));
     quorate.ending(5, "run all.yml --syntax-check --strict");
+    quorate.ending(5, "run all.yml --syntax-check --strict -i empty");
+    assert!(stderr(&quorate.ending(5, "run all.yml -i emty")).contains("did you mean `empty`?"));
+    quorate
+        .file("all.yml", "- {hosts: all, tasks: [debug: {msg: '{{ base }}'}]}\n")
+        .file("group_vars/all.yml", "base: 1\n");
+    let said = stderr(&quorate.ending(0, "run all.yml"));
+    assert!(said.contains("`-i INVENTORY`") && !said.contains("not defined"), "{said}");
 }
 
 #[test]

@@ -100,6 +100,15 @@ fn cached_facts_are_there_in_the_next_run_until_the_cache_is_flushed() {
         let said = stdout(&command.env("ANSIBLE_CONFIG", "ansible.cfg").output().unwrap());
         assert!(said.contains(&format!("got {expected}: a.j2 of 20")), "{said}");
     }
+    // Only the names in the cache count as defined.
+    for (name, code) in [("kept", 0), ("kpet", 5)] {
+        quorate.file(
+            "p.yml",
+            &format!("- {{hosts: all, gather_facts: no, tasks: [debug: {{msg: '{{{{ {name} }}}}'}}]}}\n"),
+        );
+        let mut command = quorate.command(&[&RUN[..], &["--strict"]].concat());
+        assert_eq!(command.env("ANSIBLE_CONFIG", "ansible.cfg").output().unwrap().status.code(), Some(code), "{name}");
+    }
 }
 
 #[test]

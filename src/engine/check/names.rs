@@ -9,7 +9,7 @@ use crate::engine::run::nodes::{innermost, texts_of};
 use crate::engine::run::prepared::Run;
 use crate::engine::run::scope::keywords::synonym;
 use crate::engine::run::scope::{BUILT_IN, HostScope};
-use crate::engine::run::store::FACTS;
+use crate::engine::run::store::{FACTS, Store};
 use crate::inventory::{Node, Place, Problem};
 use crate::modules;
 use crate::modules::arguments::as_written;
@@ -233,6 +233,7 @@ impl Defined {
             elsewhere.extend(facts.map(|name| (*name).to_owned()));
         }
         elsewhere.extend(run.playbook.lost.iter().cloned());
+        elsewhere.extend(Store::cached_names(run));
         let mut known = elsewhere.clone();
         known.extend(run.vars.values().flat_map(|vars| vars.keys()).collect::<HashSet<_>>().into_iter().cloned());
         known.extend(set_later.iter().cloned());
@@ -245,7 +246,7 @@ impl Defined {
         }
         elsewhere.extend(["ansible_loop", "ansible_loop_var", "ansible_index_var"].map(str::to_owned));
         let is_cached = run.options.fact_cache.is_some();
-        let is_open = lacks || is_cached || run.playbook.plays.iter().any(Play::is_open);
+        let is_open = lacks || run.playbook.plays.iter().any(Play::is_open);
         let gathers = gathers(&run.playbook).into_iter().map(|gathers| gathers || is_cached).collect();
         Self { known, set_later, elsewhere, gathers, is_open }
     }

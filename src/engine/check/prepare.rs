@@ -32,7 +32,8 @@ pub(crate) fn checked(playbook: Playbook, inventory: Inventory, options: Options
     findings.problems.extend(locked);
     findings.append(of_files);
     findings.append(beside::problems(&run));
-    let warnings = check_tasks(&run, lacks_files || beside::has_more_variables(&run), &mut findings);
+    let has_more = beside::has_more_variables(&run) || has_variables_for_nobody(&run);
+    let warnings = check_tasks(&run, lacks_files || has_more, &mut findings);
     run.warnings.extend(warnings);
     findings.remove_repeated();
     if !findings.problems.is_empty() {
@@ -58,6 +59,12 @@ fn check_tasks(run: &Run, lacks_files: bool, findings: &mut Findings) -> Vec<Str
     findings.weighed(routes::problems(run), || unreachable::weight(&rule));
     findings.append(local_files::problems(&rule));
     misplaced_guards(run).into_iter().chain(exempt::named(&rule)).collect()
+}
+
+/// Whether there are variables beside the playbook that were not read, because no play has a host.
+fn has_variables_for_nobody(run: &Run) -> bool {
+    let is_beside = |folder: &&str| run.options.playbook_dir().join(folder).is_dir();
+    run.plays.iter().all(|play| play.hosts.is_empty()) && ["group_vars", "host_vars"].iter().any(is_beside)
 }
 
 /// Gives each play its hosts. The inventory need not list this machine, which then gets its variables here.

@@ -66,6 +66,20 @@ impl Store {
         store
     }
 
+    /// Returns the names of the facts that earlier runs have cached for any host.
+    pub(crate) fn cached_names(run: &Run) -> Vec<String> {
+        let Some(cache) = run.options.fact_cache.as_ref().filter(|_| !run.options.flush_cache) else {
+            return Vec::new();
+        };
+        let store = Self::default();
+        let mut names = Vec::new();
+        for host in run.inventory().host_names().chain(["localhost"]) {
+            store.add_facts(host, &cache.read(host).unwrap_or_default());
+            names.extend(store.fact_names(host));
+        }
+        names
+    }
+
     /// Sets a variable of the host, as `set_fact` and `register` do.
     pub(crate) fn set(&self, host: &str, name: &str, value: Value) {
         self.change(host, |learned| {

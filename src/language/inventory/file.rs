@@ -9,7 +9,7 @@ use std::sync::Arc;
 use super::encoding::{text_of, with_line_feeds};
 use super::rules::Rules;
 use super::warning::Warning;
-use super::{Place, Problem, Source};
+use super::{Place, Problem, Source, nearest};
 
 /// The maximum size of an inventory or variables file: 10 000 hosts with 20 variables each take about 5 MiB.
 pub(super) const MOST_BYTES: u64 = 16 * 1024 * 1024;
@@ -54,7 +54,11 @@ impl InventoryError {
     /// Reports a source that does not exist.
     #[must_use]
     pub fn missing(source: &Path) -> Self {
-        Self::file(source, "no such inventory file or folder", "a host list needs a comma, even for one host: `-i h1,`")
+        let help = match meant(source) {
+            Some(near) => format!("did you mean `{}`?", near.strip_prefix(".").unwrap_or(&near).display()),
+            None => "a host list needs a comma, even for one host: `-i h1,`".to_owned(),
+        };
+        Self::file(source, "no such inventory file or folder", help)
     }
 
     pub(super) fn read(path: &Path) -> impl FnOnce(std::io::Error) -> Self {
@@ -185,4 +189,12 @@ pub(super) fn sorted(folder: &Path) -> Result<Vec<PathBuf>, InventoryError> {
     }
     paths.sort_by(|a, b| a.file_name().cmp(&b.file_name()));
     Ok(paths)
+}
+
+/// Returns the file or folder beside a missing one that has nearly the same name.
+pub(super) fn meant(missing: &Path) -> Option<PathBuf> {
+    let folder = Path::new(".").join(missing.parent()?);
+    let paths = sorted(&folder).ok()?;
+    let names = paths.iter().filter_map(|path| path.file_name()?.to_str());
+    nearest(missing.file_name()?.to_str()?, names).map(|name| folder.join(name))
 }

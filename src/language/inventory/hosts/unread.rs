@@ -1,13 +1,13 @@
 //! Sources that were skipped, as a whole or in part, and whether a cluster may be hidden in them.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use super::Inventory;
-use crate::inventory::file::{self, FOLDER_DEPTH, is_host_list, sorted};
+use crate::inventory::file::{self, FOLDER_DEPTH, is_host_list, meant, sorted};
 use crate::inventory::skipped::Unread;
 use crate::inventory::vars_files::inventory_bases;
-use crate::inventory::{Source, Vault, nearest, text_of};
+use crate::inventory::{Source, Vault, text_of};
 
 /// Prefixes of the variables by which guards find and ask the members of clusters.
 const OF_CLUSTERS: [&str; 2] = ["quorate_", "etcd_"];
@@ -62,14 +62,6 @@ impl Inventory {
         own.flat_map(|vars| vars.keys()).any(|name| is_of_clusters(name))
             || folders.filter(|folder| folder.is_dir()).any(|folder| may_describe_cluster(&folder, &around.vault, 0))
     }
-}
-
-/// Returns the file or folder beside a missing one that has nearly the same name.
-fn meant(missing: &Path) -> Option<PathBuf> {
-    let folder = Path::new(".").join(missing.parent()?);
-    let paths = sorted(&folder).ok()?;
-    let names = paths.iter().filter_map(|path| path.file_name()?.to_str());
-    nearest(missing.file_name()?.to_str()?, names).map(|name| folder.join(name))
 }
 
 /// Whether a file or folder mentions variables for clusters, or does not show what it has: a program, a plugin, or something unreadable.
