@@ -1,6 +1,5 @@
 //! The table of modules: one [row](Row) for each. The parser, the argument check and `quorate doc` use it.
 
-use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use crate::playbook::Vocabulary;
@@ -121,7 +120,7 @@ pub const ROWS: &[Row] = &[
     wait_for_connection::ROW,
 ];
 
-static BY_NAME: LazyLock<HashMap<&str, &Row>> = LazyLock::new(|| {
+static BY_NAME: LazyLock<foldhash::HashMap<&str, &Row>> = LazyLock::new(|| {
     let names = |row: &'static Row| std::iter::once(&row.name).chain(row.aliases).map(move |name| (*name, row));
     // Of two rows with the same name, the first counts.
     ROWS.iter().rev().flat_map(names).collect()
@@ -130,10 +129,11 @@ static BY_NAME: LazyLock<HashMap<&str, &Row>> = LazyLock::new(|| {
 /// Finds a module by name or alias. A full name, with a collection, is that of a module that only an installed ansible-core has.
 #[must_use]
 pub fn find(name: &str) -> Option<&'static Row> {
-    if crate::arguments::is_template(name) {
-        return Some(&crate::control::computed::ROW);
+    match BY_NAME.get(name) {
+        Some(row) => Some(row),
+        None if crate::arguments::is_template(name) => Some(&crate::control::computed::ROW),
+        None => name.contains('.').then_some(&crate::commands::foreign::ROW),
     }
-    BY_NAME.get(name).copied().or_else(|| name.contains('.').then_some(&crate::commands::foreign::ROW))
 }
 
 /// Returns the module names that a playbook may use.

@@ -1,10 +1,13 @@
 //! The variables of a play before it starts: no host has failed, and no task has set anything.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
+use crate::engine::run::options::VarsRoot;
 use crate::engine::run::prepared::{Planned, Run};
 use crate::engine::run::scope::{HostScope, Lists, PlayScope};
 use crate::engine::run::store::Store;
+use crate::inventory::Node;
 use crate::playbook::{Play, Scope as _};
 
 /// A play that has not started.
@@ -37,7 +40,20 @@ impl<'r> BeforePlay<'r> {
 
     /// Whether the play gathers facts with other modules than `setup`, which may return any.
     pub(super) fn has_own_fact_modules(&self) -> bool {
-        self.scopes().any(|scope| scope.get("ansible_facts_modules").is_some())
+        self.distinct_scopes().any(|scope| scope.get("ansible_facts_modules").is_some())
+    }
+
+    /// Returns the variables of the first of all hosts that have them from the same lines of the inventory.
+    pub(super) fn distinct_scopes(&self) -> impl Iterator<Item = HostScope<'_>> {
+        let options = &self.run.options;
+        let may_differ =
+            !self.play.vars_files.is_empty() || options.merges_hashes || options.vars_root == VarsRoot::Role;
+        let mut seen = HashSet::new();
+        self.scopes().filter(move |scope| {
+            let vars = self.run.vars_of(scope.host, Some(&self.planned.folder)).filter(|_| !may_differ);
+            let line = |node: &Node| (Arc::as_ptr(&node.place.source).addr(), node.place.start);
+            vars.is_none_or(|vars| seen.insert(vars.values().map(line).collect::<Vec<_>>()))
+        })
     }
 
     /// Returns the variables of each host of the play.

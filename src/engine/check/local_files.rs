@@ -60,6 +60,7 @@ impl TaskFiles<'_> {
     fn on_all_hosts(&self, before: &BeforePlay<'_>) -> Vec<Problem> {
         let mut problems = Vec::new();
         let mut seen: Vec<Value> = Vec::new();
+        let mut last: Option<Node> = None;
         let mut used: Option<Vec<Used>> = None;
         let without_host = self.planned.hosts.is_empty().then(|| before.scope(""));
         for scope in before.scopes().chain(without_host) {
@@ -71,16 +72,19 @@ impl TaskFiles<'_> {
             }
             let watched = Watched { scope: &scope, may_look_up: self.site.is_strict, used: Mutex::default() };
             let args = self.arguments(&watched);
-            let json = args.to_json();
-            if !seen.contains(&json) {
+            seen.extend(last.take().map(|last| last.to_json()));
+            if seen.is_empty() || !seen.contains(&args.to_json()) {
                 let found = self.with_arguments(&args);
                 // A task that is skipped may lack what its arguments need.
                 if !found.is_empty() && !self.is_skipped(&scope) {
                     problems.extend(found);
                 }
-                seen.push(json);
+                last = Some(args);
             }
             used = Some(watched.used.into_inner());
+            if used.as_ref().is_some_and(Vec::is_empty) {
+                break;
+            }
         }
         problems
     }

@@ -15,7 +15,7 @@ use crate::modules;
 use crate::modules::arguments::as_written;
 use crate::playbook::names::{Stage, Use, defines, gathered_in, gathers, undefined_in, uses_and_tasks};
 use crate::playbook::template::NamesIn;
-use crate::playbook::{Play, Scope as _, Task, Templates, TextKind, Variable};
+use crate::playbook::{Directives, Play, Scope as _, Task, Templates, TextKind, Variable};
 
 use super::before_play::BeforePlay;
 use super::problems::{Findings, Weight};
@@ -23,7 +23,7 @@ use super::rule::{Fault, Moment, Rule};
 use super::set_by_tasks::facts;
 use super::sites::{Site, is_strict_play};
 use super::trial::Trial;
-use super::walk::each_with_directives;
+use super::walk::all_directives;
 use super::{role_files, rounds};
 
 /// A template or expression of the playbook, or a template file, with the names in it.
@@ -227,7 +227,8 @@ impl Defined {
         let set_later = defines(&run.playbook);
         let mut elsewhere = defined_names(run);
         elsewhere.extend(BUILT_IN.iter().map(|name| (*name).to_owned()));
-        elsewhere.extend(of_keywords(run).map(str::to_owned));
+        let directives: Vec<&Directives> = run.playbook.plays.iter().flat_map(all_directives).collect();
+        elsewhere.extend(of_keywords(run, &directives).map(str::to_owned));
         if run.playbook.plays.iter().any(|play| play.gathering.task.is_some()) {
             let facts = modules::setup::ROW.facts.iter().filter(|name| !name.starts_with("ansible_"));
             elsewhere.extend(facts.map(|name| (*name).to_owned()));
@@ -238,7 +239,7 @@ impl Defined {
         known.extend(run.vars.values().flat_map(|vars| vars.keys()).collect::<HashSet<_>>().into_iter().cloned());
         known.extend(set_later.iter().cloned());
         known.extend(facts(run));
-        let synonyms: Vec<String> = synonyms(run, &known).map(str::to_owned).collect();
+        let synonyms: Vec<String> = synonyms(&directives, &known).map(str::to_owned).collect();
         known.extend(synonyms.iter().cloned());
         elsewhere.extend(synonyms);
         for play in &run.playbook.plays {
@@ -259,25 +260,16 @@ impl Defined {
 }
 
 /// Returns the variables that tasks may have from `remote_user` and from options of the command line.
-fn of_keywords(run: &Run) -> impl Iterator<Item = &'static str> {
-    let mut has_user = run.options.user.is_some();
-    for play in &run.playbook.plays {
-        each_with_directives(play, &mut |_, chain| has_user |= chain.iter().any(|own| own.remote_user.is_some()));
-    }
+fn of_keywords(run: &Run, directives: &[&Directives]) -> impl Iterator<Item = &'static str> + use<> {
+    let has_user = run.options.user.is_some() || directives.iter().any(|own| own.remote_user.is_some());
     let key = run.options.identity.as_ref().map(|_| "ansible_private_key_file");
     has_user.then_some("ansible_user").into_iter().chain(key)
 }
 
 /// Returns the other names of the connection's variables that are defined anywhere.
-fn synonyms(run: &Run, known: &BTreeSet<String>) -> impl Iterator<Item = &'static str> {
-    let mut all: BTreeSet<&'static str> = known.iter().filter_map(|name| synonym(name)).collect();
-    for play in &run.playbook.plays {
-        each_with_directives(play, &mut |_, chain| {
-            let entries = chain.iter().flat_map(|own| own.vars.iter().chain(&own.params));
-            all.extend(entries.filter_map(|entry| synonym(&entry.key)));
-        });
-    }
-    all.into_iter()
+fn synonyms(directives: &[&Directives], known: &BTreeSet<String>) -> impl Iterator<Item = &'static str> + use<> {
+    let own = directives.iter().flat_map(|own| own.vars.iter().chain(&own.params)).map(|entry| &entry.key);
+    known.iter().chain(own).filter_map(|name| synonym(name)).collect::<BTreeSet<_>>().into_iter()
 }
 
 /// Returns the template file that a task names literally, as a use.
@@ -338,7 +330,7 @@ impl<'w> Walk<'w> {
                     used.entry(name).or_insert(one);
                 }
             }
-            for scope in before.scopes().take(hosts) {
+            for scope in before.distinct_scopes().take(hosts) {
                 let mut done = HashSet::new();
                 for (name, one) in &used {
                     self.variable(name, &scope, one, &mut Vec::new(), &mut done);

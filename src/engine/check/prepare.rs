@@ -56,7 +56,7 @@ fn check_tasks(run: &Run, lacks_files: bool, findings: &mut Findings) -> Vec<Str
     let rule = Rule { run, plays: &plays, sites: Sites::of(run, &plays), elsewhere: &defined.elsewhere };
     findings.append(tasks::problems(&rule));
     findings.append(names::problems(&rule, &defined));
-    findings.weighed(routes::problems(run), || unreachable::weight(&rule));
+    findings.weighed(routes::problems(&plays), || unreachable::weight(&rule));
     findings.append(local_files::problems(&rule));
     misplaced_guards(run).into_iter().chain(exempt::named(&rule)).collect()
 }

@@ -24,12 +24,12 @@ pub(crate) fn targets(run: &Run) -> Vec<(Target, LoginOptions)> {
 }
 
 /// Finds problems with the connections to hosts; a problem that hosts share is reported once.
-pub(crate) fn problems(run: &Run) -> Vec<Problem> {
+pub(crate) fn problems(plays: &[BeforePlay<'_>]) -> Vec<Problem> {
     let mut problems = Vec::new();
     let mut places = HashSet::new();
-    for (play, planned) in run.each_play() {
-        for scope in BeforePlay::of(run, play, planned).scopes() {
-            let problem = on_paper(&scope).or_else(|| unsupported(&scope, &play.directives));
+    for before in plays {
+        for scope in before.scopes() {
+            let problem = on_paper(&scope).or_else(|| unsupported(&scope, &before.play.directives));
             problems.extend(problem.filter(|problem| places.insert(problem.place.to_string())));
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::inventory::Node;
 use crate::modules::arguments::FREE_FORM;
-use crate::playbook::{Directives, Handler, Item, Play, Task, was_called};
+use crate::playbook::{Block, Directives, Handler, Item, Play, Task, was_called};
 
 /// Calls `act` for every task and handler of the play, with the directives that apply to it: the play's, its blocks' and its own.
 pub(crate) fn each_with_directives<'p>(play: &'p Play, act: &mut dyn FnMut(&'p Task, &[&'p Directives])) {
@@ -12,6 +12,31 @@ pub(crate) fn each_with_directives<'p>(play: &'p Play, act: &mut dyn FnMut(&'p T
     }
     for handler in &play.handlers {
         act(&handler.task, &handler_chain(play, handler));
+    }
+}
+
+/// Returns the directives of a play, and of all its blocks, tasks and handlers.
+pub(crate) fn all_directives(play: &Play) -> Vec<&Directives> {
+    let mut all = vec![&play.directives];
+    play.sections().into_iter().for_each(|items| add_directives(items, &mut all));
+    all.extend(play.handlers.iter().flat_map(|handler| handler.around.iter().chain([&handler.task.directives])));
+    all
+}
+
+fn add_directives<'p>(items: &'p [Item], all: &mut Vec<&'p Directives>) {
+    for item in items {
+        let blocks = match item {
+            Item::Block(block) => std::slice::from_ref::<Block>(block),
+            Item::Task(task) => {
+                all.push(&task.directives);
+                all.extend(task.include.iter().map(|include| &include.apply));
+                task.include.as_ref().map_or(&[][..], |include| &include.known)
+            }
+        };
+        for block in blocks {
+            all.push(&block.directives);
+            [&block.block, &block.rescue, &block.always].into_iter().for_each(|items| add_directives(items, all));
+        }
     }
 }
 

@@ -95,7 +95,7 @@ impl Run {
 
     /// Returns the inventory variables of the host, if it is in the inventory or stands for this machine. They include those in a folder; without
     /// one, in that of the running play.
-    pub(super) fn vars_of(&self, host: &str, folder: Option<&Path>) -> Option<&Vars> {
+    pub(crate) fn vars_of(&self, host: &str, folder: Option<&Path>) -> Option<&Vars> {
         let running = || self.plays.get(self.started.load(Ordering::Relaxed).checked_sub(1)?);
         let folder = folder.or_else(|| running().map(|planned| planned.folder.as_path()));
         let in_folder = folder.and_then(|folder| self.in_folder(folder).as_ref()?.as_ref().ok());

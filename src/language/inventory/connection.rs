@@ -159,8 +159,13 @@ pub fn is_of_login(name: &str) -> bool {
 #[must_use]
 #[doc(hidden)]
 pub fn is_of_become(name: &str) -> bool {
-    let rest = ["ansible_become_", "ansible_sudo_", "ansible_su_"].iter().find_map(|start| name.strip_prefix(start));
-    matches!(rest, Some("method" | "user" | "pass" | "password" | "exe" | "flags" | "chdir" | "prompt_l10n"))
+    matches!(
+        name.strip_prefix("ansible_").and_then(|rest| rest.split_once('_')),
+        Some((
+            "become" | "sudo" | "su",
+            "method" | "user" | "pass" | "password" | "exe" | "flags" | "chdir" | "prompt_l10n"
+        ))
+    )
 }
 
 /// Reads the connection variables of a host; `vars` are its merged variables with their templates rendered.

@@ -469,7 +469,7 @@ impl<'p> Finder<'p> {
 }
 
 fn has_template(text: &str) -> bool {
-    text.contains("{{") || text.contains("{%")
+    memchr::memchr_iter(b'{', text.as_bytes()).any(|at| matches!(text.as_bytes().get(at + 1), Some(b'{' | b'%')))
 }
 
 fn keys(entries: &[Entry]) -> impl Iterator<Item = String> + '_ {
