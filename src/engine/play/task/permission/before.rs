@@ -85,10 +85,16 @@ impl CallFleet<'_> {
     /// Lets a command run that only reads. A script in the login's `PATH` that has the name of one of its programs is guarded like any other.
     pub(super) async fn ask_to_read(&self, programs: &[&str], script: Script<'_>) -> Result<(), Failure> {
         let mut own = String::new();
-        if let Some(asker) = self.asker().filter(|_| !programs.is_empty())
-            && asker.found(self.on).await.is_ok_and(|found| found.has_members())
-        {
-            own = asker.acting().reach(self.on).await?.scripts("/", programs).await?;
+        if let Some(asker) = self.asker().filter(|_| !programs.is_empty()) {
+            match asker.found(self.on).await {
+                Ok(found) if found.has_members() => {
+                    own = asker.acting().reach(self.on).await?.scripts("/", programs).await?;
+                }
+                // A second wrong password could lock the account.
+                Err(failure) if failure.fault != Fault::Failed => return Err(failure),
+                // Little may work on the host yet.
+                Ok(_) | Err(_) => {}
+            }
         }
         if own.is_empty() {
             self.only_reads.store(true, Ordering::Relaxed);
