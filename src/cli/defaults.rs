@@ -22,6 +22,8 @@ pub(super) struct Defaults {
     pub(super) remote_port: Option<u16>,
     /// `ssh_args`, `ssh_common_args` and `ssh_extra_args`
     pub(super) ssh_arguments: [Option<SshArgumentText>; 3],
+    /// `jinja2_extensions`
+    pub(super) extensions: Option<String>,
     /// `ansible_managed`
     pub(super) managed: Option<String>,
     /// `gathering`

@@ -51,6 +51,7 @@ pub(super) fn options(
     options.force_handlers = connection.defaults.force_handlers;
     options.vault = connection.vault.vault.clone();
     options.error_on_missing_handler = !connection.defaults.allows_missing_handlers;
+    options.jinja_extensions = connection.defaults.extensions.clone().unwrap_or_default();
     options.managed.clone_from(&connection.defaults.managed);
     options.injects_facts = !connection.defaults.hides_facts;
     options.settings = inputs::setting_variables(connection);

@@ -252,6 +252,7 @@ fn for_plays(setting: &Setting, defaults: &mut Defaults) -> Result<bool, String>
         "error_on_missing_handler" => defaults.allows_missing_handlers = !setting.is_on(),
         "gathering" => defaults.gathering = Some(setting.choice(&GATHERINGS)?),
         "no_log" => defaults.no_log = setting.is_on(),
+        "jinja2_extensions" => defaults.extensions = text,
         "ansible_managed" => defaults.managed = text,
         "strategy" => defaults.strategy = text,
         "task_timeout" => defaults.task_timeout = setting.number()?,

@@ -68,6 +68,8 @@ pub struct Options {
     pub force_handlers: bool,
     /// Which plays gather facts without being told to.
     pub gathering: Gathering,
+    /// Ansible's setting `jinja2_extensions`, as it is written.
+    pub jinja_extensions: String,
     /// `ansible_managed`, unless a variable has that name.
     pub managed: Option<String>,
     /// How many times `-v` was given.
@@ -151,6 +153,7 @@ impl Options {
             step: false,
             force_handlers: false,
             gathering: Gathering::default(),
+            jinja_extensions: String::new(),
             managed: None,
             verbosity: 0,
             extra: Vec::new(),

@@ -65,7 +65,8 @@ pub struct Planned {
 impl Run {
     /// Returns a run whose plays have no hosts yet, for the static checks to complete.
     pub(crate) fn unchecked(playbook: Playbook, inventory: Inventory, options: Options, guards: AllGuards) -> Self {
-        let templates = Templates::default().with_vault(options.vault.clone());
+        let templates =
+            Templates::default().with_vault(options.vault.clone()).with_extensions(&options.jinja_extensions);
         Self {
             templates: templates.with_ansible(options.search.ansible.clone()),
             vars: inventory.host_names().map(|host| (host.to_owned(), inventory.host_vars(host))).collect(),

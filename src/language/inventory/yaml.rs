@@ -92,6 +92,7 @@ fn documents(source: &Arc<Source>, most: usize, repeated: Handler) -> Result<Vec
         nodes: 0,
         aliased_nodes: 0,
         aliased_bytes: 0,
+        is_json: std::cell::OnceCell::new(),
     };
     composer.documents(most)
 }
@@ -118,10 +119,22 @@ struct Composer<'s> {
     nodes: usize,
     aliased_nodes: usize,
     aliased_bytes: usize,
+    is_json: std::cell::OnceCell<bool>,
 }
 
 impl<'s> Composer<'s> {
     /// Reads the whole stream, which may have at most `most` documents.
+    /// Returns a number such as `1e3`, which is text in YAML, if the whole file is JSON. Ansible tries JSON first.
+    fn as_in_json(&self, node: Node) -> Node {
+        let NodeValue::String(text, ScalarStyle::Plain) = &node.value else { return node };
+        let is_json =
+            || *self.is_json.get_or_init(|| serde_json::from_str::<serde::de::IgnoredAny>(&self.source.text).is_ok());
+        match text.contains(['e', 'E']).then(|| text.parse::<f64>().ok()).flatten().filter(|_| is_json()) {
+            Some(number) => Node::new(&node.place, NodeValue::Float(number, text.clone())),
+            None => node,
+        }
+    }
+
     fn documents(&mut self, most: usize) -> Result<Vec<Node>, Problem> {
         let mut roots = Vec::new();
         loop {
@@ -163,7 +176,8 @@ impl<'s> Composer<'s> {
         let (mut node, anchor) = match event {
             Event::Alias(id) => return self.alias(id, &place, depth),
             Event::Scalar(text, style, anchor, tag) => {
-                (scalar(&text, style, tag.as_deref(), &tag_place, place)?, anchor)
+                let node = scalar(&text, style, tag.as_deref(), &tag_place, place)?;
+                (self.as_in_json(node), anchor)
             }
             Event::SequenceStart(_, anchor, tag) => {
                 let tag = collection_tag(tag.as_deref(), "seq", &tag_place)?;

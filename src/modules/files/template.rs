@@ -197,16 +197,7 @@ fn fill(call: &Call<'_>, source: &Arc<Source>, dest: &str) -> Result<String, Fai
     let about = About { name, path: &source.name, dest: Some(dest) };
     let scope = WithTemplate { scope: call.scope, about };
     let filled = call.templates.file(&Templates::with_options(&options(call), text), &place, &scope);
-    let filled = filled.map_err(|problem| failure(&problem))?;
-    let sets_own =
-        text.lines().next().is_some_and(|first| first.starts_with("#jinja2:") && first.contains("newline_seq"));
-    if sets_own {
-        return Ok(filled);
-    }
-    // Jinja makes all line endings the same.
-    let filled = filled.replace("\r\n", "\n");
-    let newline = call.text("newline_sequence").unwrap_or("\n").replace("\\r", "\r").replace("\\n", "\n");
-    Ok(if newline == "\n" { filled } else { filled.replace('\n', &newline) })
+    filled.map_err(|problem| failure(&problem))
 }
 
 /// Returns the task's layout settings as the first line of a template file has them; empty if they are the defaults.
@@ -216,7 +207,11 @@ fn options(call: &Call<'_>) -> String {
     let own = |(name, usual): &(&str, &str)| {
         call.text(name).filter(|own| own != usual).map(|own| format!(", {name}: '{own}'"))
     };
-    let delimiters: String = DELIMITERS.iter().filter_map(own).collect();
+    let mut delimiters: String = DELIMITERS.iter().filter_map(own).collect();
+    let line_end = call.text("newline_sequence").unwrap_or("\n").replace('\r', "\\r").replace('\n', "\\n");
+    if line_end != "\\n" {
+        delimiters.push_str(&format!(", newline_sequence: '{line_end}'"));
+    }
     if trim && !strip && delimiters.is_empty() {
         return String::new();
     }

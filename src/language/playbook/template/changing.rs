@@ -1,6 +1,6 @@
 //! Lists and mappings that a template can change in place, as in `{% set _ = l.append(x) %}`.
 //!
-//! The engine's own values never change. If a template calls one of the [`CHANGES`], its variables and what it makes itself are copied
+//! The engine's own values never change. If a template calls such a method, its variables and what it makes itself are copied
 //! into these objects. A change is visible to the rest of that template and to nothing else.
 
 use std::fmt;
@@ -9,40 +9,23 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use indexmap::IndexMap;
 use minijinja::value::{Enumerator, Kwargs, Object, ObjectRepr, Rest, Value, ValueKind, from_args};
-use minijinja::{Environment, Error, ErrorKind, State};
+use minijinja::{Error, ErrorKind, State};
 use parking_lot::Mutex;
 
 use super::lazy;
-use super::tokens::Token;
-
-/// The methods of Python's lists and mappings that change them.
-const CHANGES: &[&str] =
-    &["append", "clear", "extend", "insert", "pop", "popitem", "remove", "reverse", "setdefault", "sort", "update"];
+use super::marker::{note, quietly};
 
 /// The maximum depth of lists and mappings in each other: more would exhaust the stack when they are printed or dropped.
 const DEPTH: usize = 100;
 
-/// Returns whether a template changes a list or a mapping in place.
-pub(super) fn changes(tokens: &[Token<'_>]) -> bool {
-    tokens.windows(3).any(|window| match window {
-        [dot, name, call] => dot.text == "." && call.text == "(" && CHANGES.contains(&name.text),
-        _ => false,
-    })
-}
-
-/// Adds the function that the rewritten template calls.
-pub(super) fn add(env: &mut Environment<'static>) {
-    env.add_function("_changing", |state: &mut State<'_, '_>, value: Value| changing(state, &value));
-}
-
 /// Returns a list or mapping that can be changed; one that already can stays the same object, as in Python.
-fn changing(state: &State<'_, '_>, value: &Value) -> Result<Value, Error> {
+pub(super) fn changing(state: &State<'_, '_>, value: &Value) -> Result<Value, Error> {
     copied(value, &|value| !is_ours(value) && state.consume_fuel(1).is_ok(), 0)
 }
 
 /// Returns a copy of a variable that a template can change.
 pub(super) fn changing_variable(value: &Value) -> Value {
-    copied(value, &|_| true, 0).unwrap_or_else(|_| value.clone())
+    quietly(|| copied(value, &|_| true, 0)).unwrap_or_else(|_| value.clone())
 }
 
 fn is_ours(value: &Value) -> bool {
@@ -163,11 +146,11 @@ impl Object for List {
     }
 
     fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
-        self.0.lock().get(key.as_usize()?).cloned()
+        self.0.lock().get(key.as_usize()?).cloned().map(note)
     }
 
     fn enumerate(self: &Arc<Self>) -> Enumerator {
-        Enumerator::Values(self.0.lock().clone())
+        Enumerator::Seq(self.0.lock().len())
     }
 
     fn enumerator_len(self: &Arc<Self>) -> Option<usize> {
@@ -221,9 +204,8 @@ impl Object for List {
                 let reverse = options.get::<Option<bool>>("reverse")?.unwrap_or(false);
                 options.assert_all_used()?;
                 let list = self.0.lock().clone();
-                let options: Kwargs =
-                    [("case_sensitive", Value::from(true)), ("reverse", Value::from(reverse))].into_iter().collect();
-                let sorted = state.apply_filter("sort", &[Value::from(list), Value::from(options)])?;
+                let sorted =
+                    state.apply_filter("sort", &[Value::from(list), Value::from(reverse), Value::from(true)])?;
                 *self.0.lock() = sorted.try_iter()?.collect();
             }
             _ => return Err(Error::from(ErrorKind::UnknownMethod)),
@@ -261,7 +243,7 @@ impl fmt::Debug for Mapping {
 
 impl Object for Mapping {
     fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
-        is_key(key).then(|| self.0.lock().get(key).cloned()).flatten()
+        is_key(key).then(|| self.0.lock().get(key).cloned()).flatten().map(note)
     }
 
     fn enumerate(self: &Arc<Self>) -> Enumerator {
@@ -306,7 +288,7 @@ impl Object for Mapping {
             "popitem" => {
                 let () = from_args(args)?;
                 let last = self.0.lock().pop().ok_or_else(|| wrong("popitem: the mapping is empty"))?;
-                Ok(Value::from(vec![last.0, last.1]))
+                Ok(super::python::items::tuple(vec![last.0, last.1]))
             }
             "clear" => {
                 self.0.lock().clear();

@@ -1,6 +1,7 @@
 //! The tests that Ansible adds to Jinja: `is failed`, `is version(…)`, `is match(…)`.
 
 mod files;
+mod of_jinja;
 
 use std::cmp::Ordering;
 
@@ -8,6 +9,9 @@ use minijinja::value::{Kwargs, Value, ValueKind};
 use minijinja::{Environment, Error, ErrorKind};
 
 use super::filters::regexes::flags;
+use super::python::items::items;
+use super::python::order::contains;
+use super::python::text::text;
 use crate::playbook::patterns::Pattern;
 
 /// Adds all tests to the engine.
@@ -32,12 +36,12 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.add_test("truthy", truthy);
     env.add_test("falsy", |v: &Value, o: Kwargs| truthy(v, o).map(|truthy| !truthy));
     for name in ["nan", "isnan"] {
-        env.add_test(name, |v: &Value| Ok::<_, Error>(f64::try_from(known(v)?.clone()).is_ok_and(f64::is_nan)));
+        env.add_test(name, |v: &Value| Ok::<_, Error>(f64::try_from(v.clone()).is_ok_and(f64::is_nan)));
     }
     env.add_test("uri", |v: &Value, schemes: Option<Vec<String>>| uri(v, &schemes.unwrap_or_default(), false));
     env.add_test("url", |v: &Value, schemes: Option<Vec<String>>| uri(v, &schemes.unwrap_or_default(), true));
     env.add_test("urn", |v: &Value| uri(v, &["urn".to_owned()], false));
-    env.add_test("callable", |v: &Value| Ok::<_, Error>(known(v)?.kind() == ValueKind::Plain));
+    env.add_test("callable", |v: &Value| Ok::<_, Error>(v.kind() == ValueKind::Plain));
     for name in ["version", "version_compare"] {
         env.add_test(name, version);
     }
@@ -54,18 +58,15 @@ pub(super) fn add(env: &mut Environment<'static>) {
         env.add_test(name, |a: &Value, b: &Value| within(b, a));
     }
     env.add_test("contains", |list: &Value, item: &Value| contains(list, item));
-    env.add_test("any", |list: &Value| Ok::<_, Error>(known(list)?.try_iter()?.any(|item| item.is_true())));
-    env.add_test("all", |list: &Value| Ok::<_, Error>(known(list)?.try_iter()?.all(|item| item.is_true())));
+    env.add_test("any", |list: &Value| Ok::<_, Error>(items(list)?.into_iter().any(|item| item.is_true())));
+    env.add_test("all", |list: &Value| Ok::<_, Error>(items(list)?.into_iter().all(|item| item.is_true())));
     files::add(env);
-}
-
-fn known(value: &Value) -> Result<&Value, Error> {
-    if value.is_undefined() { Err(Error::from(ErrorKind::UndefinedError)) } else { Ok(value) }
+    of_jinja::add(env);
 }
 
 /// Returns a flag of a task's result; a missing flag is false (`plugins/test/core.py` of ansible-core).
 fn flag(result: &Value, name: &str) -> Result<bool, Error> {
-    if known(result)?.kind() != ValueKind::Map {
+    if result.kind() != ValueKind::Map {
         let what = format!("`is {name}` and similar tests need a registered result, not {}", result.kind());
         return Err(Error::new(ErrorKind::InvalidOperation, what));
     }
@@ -94,13 +95,13 @@ fn number_flag(result: &Value, name: &str) -> Result<bool, Error> {
 fn truthy(value: &Value, options: Kwargs) -> Result<bool, Error> {
     let convert = options.get::<Option<bool>>("convert_bool")?.unwrap_or(false);
     options.assert_all_used()?;
-    let word = known(value)?.as_str().filter(|_| convert).and_then(crate::inventory::truth);
+    let word = value.as_str().filter(|_| convert).and_then(crate::inventory::truth);
     Ok(word.unwrap_or_else(|| value.is_true()))
 }
 
 /// Returns whether a text is a URI with one of the schemes, if any are given, and for a URL with a host too.
 fn uri(value: &Value, schemes: &[String], has_host: bool) -> Result<bool, Error> {
-    let text = known(value)?.to_string();
+    let text = text(value)?.into_owned();
     let (scheme, rest) = match text.split_once(':') {
         Some((scheme, rest)) if scheme.starts_with(|c: char| c.is_ascii_alphabetic()) => (scheme.to_lowercase(), rest),
         _ => (String::new(), text.as_str()),
@@ -112,7 +113,7 @@ fn uri(value: &Value, schemes: &[String], has_host: bool) -> Result<bool, Error>
 
 fn found(value: &Value, pattern: &str, options: &Kwargs, how: &str) -> Result<bool, Error> {
     let flags = flags(options)?;
-    let text = known(value)?.to_string();
+    let text = text(value)?.into_owned();
     let pattern = match how {
         "search" => pattern.to_owned(),
         "match" => format!("\\A(?:{pattern})"),
@@ -123,15 +124,8 @@ fn found(value: &Value, pattern: &str, options: &Kwargs, how: &str) -> Result<bo
 }
 
 fn within(part: &Value, whole: &Value) -> Result<bool, Error> {
-    let whole: Vec<Value> = known(whole)?.try_iter()?.collect();
-    Ok(known(part)?.try_iter()?.all(|item| whole.contains(&item)))
-}
-
-fn contains(list: &Value, item: &Value) -> Result<bool, Error> {
-    if let (Some(text), Some(part)) = (known(list)?.as_str(), item.as_str()) {
-        return Ok(text.contains(part));
-    }
-    Ok(list.try_iter()?.any(|each| each == *item))
+    let whole = items(whole)?;
+    Ok(items(part)?.iter().all(|item| whole.contains(item)))
 }
 
 /// `version(other, operator='==', strict=false, version_type='loose')`.
@@ -151,7 +145,7 @@ fn version(
         (Some(true), None) => "strict",
         (_, kind) => kind.unwrap_or("loose"),
     };
-    let (a, b) = (known(value)?.to_string(), known(other)?.to_string());
+    let (a, b) = (text(value)?.into_owned(), text(other)?.into_owned());
     if a.is_empty() || b.is_empty() {
         return Err(Error::new(ErrorKind::InvalidOperation, "one of the versions to compare is empty"));
     }

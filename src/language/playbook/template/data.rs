@@ -1,37 +1,18 @@
 //! Conversion between JSON values and the engine's own.
 
 use std::collections::BTreeMap;
-use std::fmt;
-use std::sync::Arc;
 
-use minijinja::value::{Object, ObjectRepr, Value, ValueKind};
+use minijinja::value::{Value, ValueKind};
 use minijinja::{Error, ErrorKind};
 use serde_json::{Map, Number, Value as Json};
 
 use super::filters::dates::{self, is_time};
 use super::lazy::{self, Slot, key_text};
+use super::marker::{is_marker, note};
+use super::omit::is_omit;
 use super::owned::Owned;
 use super::rendering::Owner;
 use crate::inventory::{Entry, Node, NodeValue, Place, ScalarStyle, scalar};
-
-/// The value of `omit`: an argument with this value is left out.
-#[derive(Debug)]
-pub(super) struct Omit;
-
-impl Object for Omit {
-    fn repr(self: &Arc<Self>) -> ObjectRepr {
-        ObjectRepr::Plain
-    }
-
-    fn render(self: &Arc<Self>, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("omit")
-    }
-}
-
-/// Returns whether a value is `omit`.
-pub(super) fn is_omit(value: &Value) -> bool {
-    value.downcast_object_ref::<Omit>().is_some()
-}
 
 /// Converts a JSON value to the engine's form; text in it stays text.
 pub(super) fn from_json(json: &Json) -> Value {
@@ -126,6 +107,7 @@ pub(super) enum Times {
 pub(super) fn to_json_with(value: &Value, times: Times) -> Result<Json, Error> {
     match value.kind() {
         ValueKind::Undefined => Err(Error::from(ErrorKind::UndefinedError)),
+        _ if is_marker(&note(value.clone())) => Err(Error::from(ErrorKind::UndefinedError)),
         ValueKind::None => Ok(Json::Null),
         ValueKind::Bool => Ok(Json::Bool(value.is_true())),
         ValueKind::Number => number(value),
@@ -177,7 +159,7 @@ fn number(value: &Value) -> Result<Json, Error> {
     }
     let float = f64::try_from(value.clone())?;
     // JSON has no infinity, so it becomes the text that Python prints.
-    Ok(Number::from_f64(float).map_or_else(|| Json::String(value.to_string()), Json::Number))
+    Ok(Number::from_f64(float).map_or_else(|| Json::String(super::python::text::float(float)), Json::Number))
 }
 
 /// Sorts the keys of all mappings in a value, like Python's `sort_keys`.

@@ -1,71 +1,83 @@
 //! The engine's settings, and the functions of templates.
 
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
-use minijinja::value::{Kwargs, Rest, Value, ValueKind};
-use minijinja::{AutoEscape, Environment, Error, ErrorKind, State, UndefinedBehavior};
+use minijinja::value::{Kwargs, Object, ObjectRepr, Rest, Value, ValueKind};
+use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior};
 
-use super::layout::Layout;
-use super::{changing, checks, comparing, data, filters, methods, native, questions, secrets, yaml};
+use super::marker::{Cause, Marker, quietly};
+use super::namespace::Namespace;
+use super::python::items::{entries, items};
+use super::{checks, filters, lazy, methods, secrets, yaml};
 
-/// The engine of all templates but those that set a layout of their own, or include files.
+/// The filters, tests and functions of all templates.
 pub(super) static ENGINE: LazyLock<Environment<'static>> = LazyLock::new(environment);
 
-/// The maximum number of steps of one template; a step is an instruction, or 64 bytes of text.
+/// The maximum number of steps of one template; a step is a part of an expression, 64 bytes of text, or 32 items.
 ///
 /// A template of 10,000 lines takes some 70,000 steps, and `'a' * 10**9` would take 15 million. 500,000 steps take less than 0.1 s
 /// and make at most 32 MB of text.
 const FUEL: u64 = 500_000;
 
-/// The maximum depth of macro calls: real templates nest one or two, and a call takes some 10 KiB of stack in a debug build.
-const RECURSION: usize = 60;
+/// The functions `lookup`, `query` and `q`, which the evaluator calls itself.
+#[derive(Debug)]
+pub(super) struct Lookup {
+    pub(super) gives_list: bool,
+}
+
+impl Object for Lookup {
+    fn repr(self: &Arc<Self>) -> ObjectRepr {
+        ObjectRepr::Plain
+    }
+}
 
 /// Creates an engine with all filters, tests and functions, and with a budget.
-pub(super) fn environment() -> Environment<'static> {
+fn environment() -> Environment<'static> {
     let mut env = Environment::new();
-    Layout::default().apply(&mut env);
     env.set_undefined_behavior(UndefinedBehavior::Strict);
-    env.set_auto_escape_callback(|_| AutoEscape::None);
     env.set_fuel(Some(FUEL));
-    env.set_recursion_limit(RECURSION);
     env.set_unknown_method_callback(methods::method);
     env.remove_global("debug"); // It prints the values of all variables.
-    env.add_function("dict", dict);
-    env.add_function("undef", |_hint: Option<Value>, _named: Kwargs| Value::UNDEFINED);
+    env.add_function("dict", |value: Option<Value>, more: Kwargs| dict(value, &more).map(lazy::entries));
+    env.add_function("namespace", |value: Option<Value>, more: Kwargs| {
+        dict(value, &more).map(|entries| {
+            Value::from_object(Namespace(entries.into_iter().collect::<indexmap::IndexMap<_, _>>().into()))
+        })
+    });
+    env.add_function("undef", |hint: Option<String>, named: Kwargs| {
+        Ok::<_, Error>(Marker::new(Cause::Nothing(hint.or(named.get("hint")?))).into_value())
+    });
     env.add_function("lipsum", lipsum);
     env.add_function("joiner", minijinja_contrib::globals::joiner);
     env.add_function("cycler", |items: Rest<Value>| match items.is_empty() {
         true => Err(Error::new(ErrorKind::InvalidOperation, "cycler takes at least one item")),
         false => minijinja_contrib::globals::cycler(items.0),
     });
-    native::add(&mut env);
-    questions::add(&mut env);
-    changing::add(&mut env);
+    for (name, gives_list) in [("lookup", false), ("query", true), ("q", true)] {
+        env.add_global(name, Value::from_object(Lookup { gives_list }));
+    }
     filters::add(&mut env);
     secrets::add(&mut env);
     yaml::add(&mut env);
     checks::add(&mut env);
-    comparing::add(&mut env);
     env
 }
 
 /// `dict(…)` of a mapping, of pairs such as those from `zip`, and of `name=value` arguments.
-fn dict(value: Option<Value>, more: Kwargs) -> Result<Value, Error> {
-    let mut entries = Vec::new();
-    for item in value.iter().flat_map(Value::try_iter).flatten() {
-        let of_mapping = value.as_ref().filter(|value| value.kind() == ValueKind::Map);
-        entries.push(match of_mapping {
-            Some(mapping) => (item.clone(), mapping.get_item(&item)?),
-            None => match item.try_iter()?.collect::<Vec<_>>().as_slice() {
-                [key, value] => (key.clone(), value.clone()),
-                _ => return Err(Error::new(ErrorKind::InvalidOperation, "dict takes pairs, or a mapping")),
-            },
-        });
-    }
+fn dict(value: Option<Value>, more: &Kwargs) -> Result<Vec<(Value, Value)>, Error> {
+    let pair = |item: Value| match items(&item)?.as_slice() {
+        [key, value] => Ok((key.clone(), value.clone())),
+        _ => Err(Error::new(ErrorKind::InvalidOperation, "dict takes pairs, or a mapping")),
+    };
+    let mut all = match value {
+        None => Vec::new(),
+        Some(mapping) if mapping.kind() == ValueKind::Map => quietly(|| entries(&mapping))?,
+        Some(pairs) => items(&pairs)?.into_iter().map(pair).collect::<Result<_, _>>()?,
+    };
     for name in more.args() {
-        entries.push((Value::from(name), more.get::<Value>(name)?));
+        all.push((Value::from(name), more.get::<Value>(name)?));
     }
-    Ok(data::map(entries))
+    Ok(all)
 }
 
 /// `lipsum(n=5, min=20, max=100, html=true)`: paragraphs of made-up Latin.

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::tokens::{Kind, Token, chain};
+use super::syntax::tree::{Argument, Expression, Kind};
 
 /// The prefix of facts that are variables of their own.
 const PREFIX: &str = "ansible_";
@@ -156,79 +156,73 @@ pub struct FactUse {
     pub(crate) is_optional: bool,
 }
 
-/// Returns each fact of `setup` that a text names, and each entry of `ansible_facts`.
-pub(super) fn facts(cut: &[Token<'_>]) -> Vec<FactUse> {
-    (0..cut.len()).filter_map(|at| one(cut, at)).collect()
+/// A name in a chain such as `hostvars[h].ansible_facts.get('fqdn')`; empty if it is computed.
+struct Link<'t> {
+    name: &'t str,
+    span: &'t Range<usize>,
+    /// Whether it is asked for with `get`.
+    is_optional: bool,
 }
 
-fn one(cut: &[Token<'_>], at: usize) -> Option<FactUse> {
-    let token = cut.get(at)?;
-    let word = |at: usize| cut.get(at).map_or("", |token| token.text);
-    let before = at.checked_sub(1).map_or("", word);
-    let name = match token.kind {
-        Kind::Name => token.text,
-        // `hostvars[host]['ansible_hostname']`
-        Kind::Text if before == "[" && word(at + 1) == "]" => inner(token.text),
-        _ => return None,
-    };
-    let after = if token.kind == Kind::Text { at + 2 } else { at + 1 };
+/// Returns the names of the chain that ends with this expression.
+fn chain(mut last: &Expression) -> Vec<Link<'_>> {
+    let mut links = Vec::new();
+    loop {
+        let (name, span, is_optional, whole) = match &last.kind {
+            Kind::Part(whole, key) => (key.as_text(), &key.span, false, Some(&**whole)),
+            Kind::Method(method) => match Argument::text_at(&method.arguments, 0).filter(|_| &*method.name == "get") {
+                Some((name, span)) => (Some(name), span, true, Some(&method.subject)),
+                None => (None, &method.name_span, false, Some(&method.subject)),
+            },
+            _ => (last.as_name(), &last.span, false, None),
+        };
+        links.push(Link { name: name.unwrap_or_default(), span, is_optional });
+        let Some(whole) = whole else { break };
+        last = whole;
+    }
+    links.reverse();
+    links
+}
+
+/// Returns each fact of `setup`, and each entry of `ansible_facts`, in the chain that ends with this expression.
+pub(super) fn facts(last: &Expression) -> Vec<FactUse> {
+    let links = chain(last);
+    (0..links.len()).filter_map(|at| one(&links, at)).collect()
+}
+
+fn one(links: &[Link<'_>], at: usize) -> Option<FactUse> {
+    let link = links.get(at).filter(|link| !link.is_optional)?;
+    let is_interface =
+        |at: usize| links.get(at + 1).is_some_and(|entry| !entry.is_optional && OF_INTERFACES.contains(&entry.name));
     // `result.ansible_facts` is a part of something else, which may or may not be the variables of a host.
-    let is_part = (before == "." || token.kind == Kind::Text) && !is_of_host(cut, after - 1);
-    if name != ALL {
-        // A name before `=` or `:` is that of an argument or a key.
-        let is_used = !matches!(word(at + 1), "=" | ":") && before != "|";
-        let fact = name.strip_prefix(PREFIX).filter(|_| is_used)?;
-        let is_gathered = is_fact(fact) || OF_INTERFACES.contains(&entry(cut, after).0);
-        let (written, range) = (name.to_owned(), token.range.clone());
-        let found = FactUse { written, fact: fact.to_owned(), range, is_gathered, is_optional: is_part };
-        return Some(found).filter(|_| is_gathered);
+    let is_part = at > 0 && !links.first().is_some_and(|root| matches!(root.name, "hostvars" | "vars"));
+    if link.name != ALL {
+        let fact = link.name.strip_prefix(PREFIX).filter(|fact| is_fact(fact) || is_interface(at))?;
+        let (written, range) = (link.name.to_owned(), link.span.clone());
+        return Some(FactUse { written, fact: fact.to_owned(), range, is_gathered: true, is_optional: is_part });
     }
-    let is_optional = (word(after), word(after + 1), word(after + 2)) == (".", "get", "(");
-    let (fact, length) = if is_optional { (inner(word(after + 3)), 5) } else { entry(cut, after) };
-    if fact.is_empty() {
-        return None;
-    }
+    let Link { name: fact, span, is_optional } = *links.get(at + 1).filter(|entry| !entry.name.is_empty())?;
     let is_gathered = match fact {
         OWN => true,
         "local" => false,
-        _ => is_fact(fact) || WITHOUT_PREFIX.contains(&fact) || OF_INTERFACES.contains(&entry(cut, after + length).0),
+        _ => is_fact(fact) || WITHOUT_PREFIX.contains(&fact) || is_interface(at + 1),
     };
-    let end = cut.get(after + 1).map_or(token.range.end, |token| token.range.end);
-    let (written, range) = (format!("{ALL}.{fact}"), token.range.start..end);
+    let (written, range) = (format!("{ALL}.{fact}"), link.span.start..span.end);
     Some(FactUse { written, fact: fact.to_owned(), range, is_gathered, is_optional: is_optional || is_part })
-}
-
-/// Whether the chain that ends at a token begins with `hostvars` or `vars`.
-fn is_of_host(cut: &[Token<'_>], last: usize) -> bool {
-    cut.get(chain(cut, last).1).is_some_and(|root| matches!(root.text, "hostvars" | "vars"))
-}
-
-/// Returns the entry of a dictionary that is named from a token on, as in `.name` or `['name']`, and the number of its tokens.
-fn entry<'t>(cut: &[Token<'t>], at: usize) -> (&'t str, usize) {
-    let word = |at: usize| cut.get(at).map_or("", |token| token.text);
-    match (word(at), word(at + 1), word(at + 2)) {
-        // This is a method of the dictionary, not an entry.
-        (".", _, "(") => ("", 0),
-        (".", name, _) => (name, 2),
-        ("[", text, "]") => (inner(text), 3),
-        _ => ("", 0),
-    }
-}
-
-/// Returns the text between quotes, or nothing if there are no quotes.
-fn inner(text: &str) -> &str {
-    let quoted = |quote: char| text.strip_prefix(quote)?.strip_suffix(quote);
-    quoted('\'').or_else(|| quoted('"')).unwrap_or_default()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::tokens::tokens;
     use super::*;
+    use crate::playbook::Templates;
+
+    fn facts(text: &str, bare: bool) -> Vec<FactUse> {
+        Templates::names_in(text, bare).facts.clone()
+    }
 
     #[test]
     fn facts_are_found_in_every_notation() {
-        let found = |text: &str| facts(&tokens(text, true)).into_iter().map(|found| found.fact).collect::<Vec<_>>();
+        let found = |text: &str| facts(text, true).into_iter().map(|found| found.fact).collect::<Vec<_>>();
         for text in [
             "ansible_facts.os_family == 'Debian'",
             "ansible_facts['os_family'] | default('x')",
@@ -252,7 +246,7 @@ mod tests {
         ] {
             assert_eq!(found(text), [""; 0], "{text}");
         }
-        let FactUse { written, range, .. } = facts(&tokens("a {{ ansible_facts['fqdn'] }}", false)).remove(0);
+        let FactUse { written, range, .. } = facts("a {{ ansible_facts['fqdn'] }}", false).remove(0);
         assert_eq!((written.as_str(), range), ("ansible_facts.fqdn", 5..25));
     }
 
@@ -269,11 +263,11 @@ mod tests {
             "hostvars[h]['ansible_storage'].macaddress",
             "ansible_facts.ansible_local.site",
         ] {
-            assert!(facts(&tokens(text, true)).iter().any(|found| found.is_gathered), "{text}");
+            assert!(facts(text, true).iter().any(|found| found.is_gathered), "{text}");
         }
         for text in ["ansible_storage", "ansible_facts.storage", "ansible_facts.local.site", "ansible_private_key_file"]
         {
-            assert!(!facts(&tokens(text, true)).iter().any(|found| found.is_gathered), "{text}");
+            assert!(!facts(text, true).iter().any(|found| found.is_gathered), "{text}");
         }
         assert!(GATHERED.is_sorted());
     }

@@ -1,6 +1,7 @@
 //! Why a template could not be rendered.
 
-use minijinja::value::Value;
+use std::borrow::Cow;
+
 use minijinja::{Error, ErrorKind};
 
 use crate::inventory::Problem;
@@ -8,7 +9,7 @@ use crate::inventory::Problem;
 /// Why something could not be rendered, and the sort of that failure.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{problem}")]
-pub(super) struct Failure {
+pub(crate) struct Failure {
     pub(super) sort: Sort,
     pub(super) problem: Box<Problem>,
 }
@@ -39,20 +40,14 @@ impl Failure {
         }
         self
     }
+}
 
-    /// Whether the result of a lookup is reported as undefined.
-    pub(super) fn is_of_lookup(&self) -> bool {
-        self.sort == Sort::Undefined
-            && ["lookup(", "query(", "`q("].iter().any(|call| self.problem.message.contains(call))
-    }
+/// Returns an error for wrong input.
+pub(super) fn wrong(what: impl Into<Cow<'static, str>>) -> Error {
+    Error::new(ErrorKind::InvalidOperation, what)
+}
 
-    /// Turns the failure into an error that carries it through the engine.
-    pub(super) fn into_error(self) -> Error {
-        Error::new(ErrorKind::InvalidOperation, "a variable could not be rendered").with_source(self)
-    }
-
-    /// Turns the failure into the value of a variable, so that the engine returns it wherever the variable is used.
-    pub(super) fn into_value(self) -> Value {
-        Value::from(self.into_error())
-    }
+/// Returns the error of a template that does more than its budget allows.
+pub(super) fn spent() -> Error {
+    Error::from(ErrorKind::OutOfFuel)
 }

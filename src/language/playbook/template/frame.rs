@@ -2,47 +2,40 @@
 
 mod answers;
 pub(super) mod handover;
-mod holes;
 mod lazily;
+mod looking_up;
+mod surroundings;
 
-use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::LazyLock;
 
-use minijinja::Environment;
 use minijinja::value::Value;
 
-use super::changing::changing_variable;
-use super::data::{Omit, from_kept, from_node, from_plain, is_omit, map};
+use super::data::{from_kept, from_node, from_plain, map};
+use super::evaluator::{self, Template};
 use super::failure::{Failure, Sort};
-use super::fault::{Circumstances, Spot, tell, undefined, undefined_part, with_use};
-use super::includes::Shelf;
+use super::fault::{self, with_use};
 use super::layout::{HEADER, Layout};
-use super::lookups::{self, Call};
-use super::missing;
-use super::native::{self, Filled};
+use super::marker::{Marker, quietly, used};
 use super::of_run::Shared;
-use super::output::{Capped, OUTPUT};
+use super::omit::{Omit, is_omit};
 use super::owned::Owned;
-use super::plain::Part;
-use super::questions::{self, Question, Questions};
-use super::reading::{self, Reading, is_usual};
+use super::python::text;
+use super::reading;
 use super::rendering::{self, Owner, Renderer as _};
-use super::rewriting::Manner;
 use super::scope::{Scope, Variable};
-use super::tokens::{is_template, single_expression};
+use super::syntax::Manner;
+use super::syntax::tokens::is_template;
 use crate::inventory::{Entry, Node, NodeValue, Place, Problem};
-use handover::refusal;
+
+static USUAL: LazyLock<Layout> = LazyLock::new(Layout::default);
 
 /// The maximum depth of variables that use variables.
 ///
 /// Real projects nest less than ten deep. Each level takes some 20 KiB of stack in a debug build, and a worker thread has 2 MiB.
 const DEPTH: usize = 40;
-
-/// Variables by their names.
-type Named<T> = Vec<(String, T)>;
 
 /// The maximum number of variables that one use may render. A play has some hundreds; this stops exponential growth.
 const RENDERINGS: usize = 10_000;
@@ -66,36 +59,34 @@ enum Outcome {
 
 /// The variables of one scope while one thing is rendered.
 pub(super) struct Frame<'a> {
-    env: &'a Environment<'static>,
     scope: &'a dyn Scope,
     beside: Option<Beside>,
-    /// See [`Layout::blocks`].
-    blocks: (bool, bool),
+    /// The layout of the template and of its files, if it sets one.
+    layout: Option<&'a Layout>,
+    /// The files that templates have included.
+    files: RefCell<HashMap<String, Template>>,
     known: RefCell<HashMap<String, Outcome>>,
     open: RefCell<Vec<String>>,
     renderings: Cell<usize>,
     shared: Option<&'a Shared>,
     /// Whether a value has been made whose parts are rendered when they are used.
     is_lazy: Cell<bool>,
-    /// The first failure of such a part that the current template has used.
-    met: RefCell<Option<Failure>>,
     /// The place of the template whose lookup has started last.
     looking_up: RefCell<Option<Place>>,
 }
 
 impl<'a> Frame<'a> {
-    pub(super) fn new(env: &'a Environment<'static>, scope: &'a dyn Scope) -> Self {
+    pub(super) fn new(scope: &'a dyn Scope) -> Self {
         Self {
-            env,
             scope,
             beside: None,
-            blocks: (true, false),
+            layout: None,
+            files: RefCell::default(),
             known: RefCell::default(),
             open: RefCell::default(),
             renderings: Cell::new(0),
             shared: None,
             is_lazy: Cell::new(false),
-            met: RefCell::default(),
             looking_up: RefCell::default(),
         }
     }
@@ -105,9 +96,13 @@ impl<'a> Frame<'a> {
         Self { shared: Some(shared), ..self }
     }
 
-    /// Sets the white space around blocks, as the engine has it.
-    pub(super) fn laid_out(self, layout: &Layout) -> Self {
-        Self { blocks: layout.blocks(), ..self }
+    /// Returns the frame of a template that sets its own layout.
+    pub(super) fn laid_out(self, layout: &'a Layout) -> Self {
+        Self { layout: Some(layout), ..self }
+    }
+
+    fn layout(&self) -> &Layout {
+        self.layout.unwrap_or(&USUAL)
     }
 
     /// Returns the frame of a template file.
@@ -116,9 +111,9 @@ impl<'a> Frame<'a> {
     }
 
     /// Creates a frame for a template file that a variable of this frame needs; both share one budget.
-    fn within<'b>(&'b self, env: &'b Environment<'static>, scope: &'b dyn Scope) -> Frame<'b> {
+    fn within<'b>(&'b self, scope: &'b dyn Scope) -> Frame<'b> {
         let open = RefCell::new(self.open.borrow().clone());
-        Frame { open, renderings: Cell::new(self.renderings.get()), shared: self.shared, ..Frame::new(env, scope) }
+        Frame { open, renderings: Cell::new(self.renderings.get()), shared: self.shared, ..Frame::new(scope) }
     }
 
     /// Renders everything in a node, and removes `omit` from mappings and lists.
@@ -167,18 +162,15 @@ impl<'a> Frame<'a> {
             return Ok(Value::from(entry.key.as_str()));
         }
         let key = self.text(&entry.key, &entry.key_place)?;
-        if key.as_str().is_some() { Ok(key) } else { self.using(|| Value::from(key.to_string())) }
+        if key.as_str().is_some() { Ok(key) } else { self.as_text(&key, &entry.key_place).map(Value::from) }
     }
 
     /// Renders a text that sets its own layout in its first line.
     fn with_header(&self, text: &str, place: &Place) -> Result<Value, Failure> {
         let wrong = |what| Failure::new(Sort::Other, Problem::new(place, what));
         let (layout, body) = Layout::from_header(text).map_err(wrong)?;
-        let mut env = self.env.clone();
-        layout.apply(&mut env);
-        let frame = self.within(&env, self.scope).laid_out(&layout);
-        let value =
-            frame.filled(&layout.usual(body), place, true).and_then(|filled| frame.settled(filled.into_value()));
+        let frame = self.within(self.scope).laid_out(&layout);
+        let value = frame.filled(&layout.usual(body), place, true).and_then(|value| frame.settled(value));
         self.renderings.set(frame.renderings.get());
         value
     }
@@ -191,208 +183,50 @@ impl<'a> Frame<'a> {
         if !is_template(text) {
             return Ok(Value::from(text));
         }
-        match single_expression(text) {
-            Some(inner) => {
-                let spot = Spot { place, whole: text, offset: inner.start, literal: true };
-                let value = self.expression(text.get(inner).unwrap_or_default(), spot)?;
-                Ok(match value.as_str().filter(|_| text.ends_with('\n')) {
-                    Some(filled) => Value::from(with_last_line_feeds(filled.to_owned(), text)),
-                    None => value,
-                })
-            }
-            None => {
-                let value = self.filled(text, place, true)?.into_value();
-                if value.is_undefined() {
-                    return Err(Failure::new(
-                        Sort::Undefined,
-                        Problem::new(place, "the template gives an undefined value"),
-                    ));
-                }
-                Ok(value)
-            }
+        // A variable has the usual layout, also in a file that sets another one.
+        if self.layout.is_some_and(|layout| *layout != *USUAL) {
+            let frame = self.within(self.scope);
+            let value = frame.filled(text, place, true).and_then(|value| frame.settled(value));
+            self.renderings.set(frame.renderings.get());
+            return value;
         }
+        self.filled(text, place, true)
     }
 
     /// Evaluates an expression; an undefined value is a failure.
-    pub(super) fn expression(&self, text: &str, spot: Spot<'_>) -> Result<Value, Failure> {
-        let reading = reading::read(text, true);
-        if let Some([Part::Variable(name)]) = reading.plain.as_deref()
-            && let Outcome::Value(value) = self.variable(name)
-            && !value.is_undefined()
-        {
-            return Ok(value);
-        }
-        let value = self.with_context(&reading, spot.place, |env, context, seen| {
-            let form = reading.form(Manner { literal: spot.literal, changing: seen.changing });
-            let value = form.evaluated(env, context).map_err(|e| tell(&e, &form.rewritten, spot, seen))?;
-            if value.is_undefined() {
-                // The engine returns an undefined value without an error, even when it is strict.
-                let place = spot.place(0..text.trim_end().len());
-                let bytes = spot.offset..spot.offset + text.len();
-                let part = if missing::is_chain(text.trim()) { None } else { undefined_part(bytes, spot, seen) };
-                return Err(part.unwrap_or_else(|| undefined(text.trim(), &place, seen)));
-            }
-            Ok(value)
+    pub(super) fn expression(&self, text: &str, place: &Place) -> Result<Value, Failure> {
+        self.evaluated(text, place, Manner { is_bare: true, ..Manner::FILE })
+    }
+
+    /// Renders the templates in a text; with `is_literal`, a backslash between `{{` and `}}` stands for itself.
+    pub(super) fn filled(&self, text: &str, place: &Place, is_literal: bool) -> Result<Value, Failure> {
+        let value = self.evaluated(text, place, Manner { is_literal, ..self.layout().manner() })?;
+        Ok(match value.as_str().filter(|_| text.ends_with('\n')) {
+            Some(filled) => Value::from(with_last_line_ends(filled, text, self.layout().line_end())),
+            None => value,
+        })
+    }
+
+    fn evaluated(&self, text: &str, place: &Place, manner: Manner) -> Result<Value, Failure> {
+        let reading = reading::read_as(text, manner);
+        let value = self.template(&reading, place).and_then(|template| {
+            let value = rendering::with(self, || quietly(|| evaluator::render(&template, self)));
+            used(value).map_err(|marker| with_use(self.failure(&marker, Some(place)), place))
         });
-        value.or_else(|failure| self.handed_over(text, &reading, spot, failure))
+        value.or_else(|failure| self.handed_over(&reading, place, manner.is_literal, failure))
     }
 
-    /// Renders the templates in a text; with `literal`, a backslash in a text literal stands for itself.
-    pub(super) fn filled(&self, text: &str, place: &Place, literal: bool) -> Result<Filled, Failure> {
-        let reading = reading::read(text, false);
-        if let Some(joined) = self.joined(&reading) {
-            return Ok(Filled::Text(joined));
+    /// Returns the text of a value that a template has given.
+    pub(super) fn as_text(&self, value: &Value, place: &Place) -> Result<String, Failure> {
+        if value.is_none() || is_omit(value) {
+            return Ok(String::new());
         }
-        let spot = Spot { place, whole: text, offset: 0, literal };
-        let filled = self.with_context(&reading, spot.place, |env, context, seen| {
-            let form = reading.form(Manner { literal, changing: seen.changing });
-            let filled = native::filled(reading.is_always_text, || {
-                let mut output = Capped { bytes: Vec::new() };
-                form.filled(env, context, &mut output).map_err(|e| tell(&e, &form.rewritten, spot, seen))?;
-                let not_text =
-                    |_| Failure::new(Sort::Other, Problem::new(place, "the template produced bytes that are not text"));
-                String::from_utf8(output.bytes).map_err(not_text)
-            })?;
-            Ok(match filled {
-                Filled::Text(filled) => Filled::Text(with_last_line_feeds(filled, text)),
-                value => value,
-            })
-        });
-        filled.or_else(|failure| self.handed_over(text, &reading, spot, failure).map(Filled::Value))
+        let text = self.using(|| text::output(value)).map_err(|failure| with_use(failure, place))?;
+        text.map(String::from).map_err(|error| self.failure(&error.into(), Some(place)))
     }
 
-    /// Returns the text of a template that only puts variables between words, if all of them are texts.
-    fn joined(&self, reading: &Reading) -> Option<String> {
-        let mut joined = String::new();
-        for part in reading.plain.as_ref().filter(|_| is_usual(self.env))? {
-            match part {
-                Part::Text(text) => joined.push_str(text),
-                Part::Variable(name) => match self.variable(name) {
-                    Outcome::Value(value) => joined.push_str(value.as_str()?),
-                    Outcome::Missing | Outcome::Failed(_) => return None,
-                },
-            }
-        }
-        (joined.len() <= OUTPUT).then_some(joined)
-    }
-
-    /// Checks that the templates in a text are well formed, without rendering them.
-    pub(super) fn well_formed(&self, text: &str, place: &Place) -> Result<(), Failure> {
-        let reading = reading::read(text, false);
-        let form = reading.form(Manner::default());
-        let spot = Spot { place, whole: text, offset: 0, literal: false };
-        let seen = Circumstances::none(self.scope);
-        let failure = form.refused(self.env).map(|error| tell(&error, &form.rewritten, spot, &seen));
-        failure.and_then(|failure| refusal(text, failure, self.scope.ansible())).map_or(Ok(()), Err)
-    }
-
-    /// Calls `act` with an engine and the variables that a text names, and again after each question that it had.
-    fn with_context<T>(
-        &self,
-        reading: &Reading,
-        place: &Place,
-        act: impl Fn(&Environment<'static>, Value, &Circumstances<'_>) -> Result<T, Failure>,
-    ) -> Result<T, Failure> {
-        let questions = reading.may_ask.then(|| Questions::new(self.scope.folders()));
-        let act = |env: &Environment<'static>, context: Value, seen: &Circumstances<'_>| {
-            match rendering::with(self, || act(env, context, seen)) {
-                (result, None) => result,
-                // To explain an undefined value, parts are evaluated that the template may not use.
-                (Err(failure), Some(_)) if failure.sort == Sort::Undefined => Err(failure),
-                (_, Some(met)) => {
-                    // A lookup must not run with what the engine has made of a failed value.
-                    questions.as_ref().and_then(|questions| questions.take());
-                    Err(with_use(met, place))
-                }
-            }
-        };
-        let mut wanted = Cow::Borrowed(&reading.names);
-        let mut changing = reading.changes;
-        let shelf = reading.names_files.then(|| Shelf::new(self.shelves()));
-        loop {
-            let (mut defined, unrendered) = self.variables(&wanted, changing);
-            self.leave_encrypted(&reading.left_encrypted, &mut defined);
-            let seen = Circumstances {
-                scope: self.scope,
-                defined: &defined,
-                unrendered: &unrendered,
-                changing,
-                shelf: shelf.as_deref(),
-            };
-            let variables = defined.iter().map(|(name, value)| (Value::from(name.as_str()), value.clone()));
-            let Some(questions) = &questions else { return act(self.env, map(variables), &seen) };
-            questions.begin();
-            let asking = (Value::from(questions::NAME), Value::from_dyn_object(Arc::clone(questions)));
-            let context = map(variables.chain([asking]));
-            let result = match &shelf {
-                Some(shelf) => act(&shelf.engine(self.env, questions, &wanted, changing), context, &seen),
-                None => act(self.env, context, &seen),
-            };
-            self.renderings.set(self.renderings.get() + 1);
-            match questions.take() {
-                Some(_) if self.renderings.get() > RENDERINGS => return result,
-                Some(Question::Names(names)) => wanted.to_mut().extend(names),
-                Some(Question::Changing) => changing = true,
-                Some(Question::Lookup { key, name, terms, options }) => {
-                    let call = Call { terms: &terms, options: &options, around: self };
-                    self.looking_up.replace(Some(place.clone()));
-                    questions.answer(key, self.using(|| lookups::run(&name, &call))?);
-                }
-                None => {
-                    let cause = |failure: &Failure| questions.why_undefined().filter(|_| failure.is_of_lookup());
-                    return result.map_err(|failure| cause(&failure).map_or(failure, |cause| with_use(cause, place)));
-                }
-            }
-        }
-    }
-
-    /// Returns the variables with these names that could be rendered, and why others could not.
-    ///
-    /// With `changing`, they are copies that the template can change.
-    fn variables(&self, wanted: &BTreeSet<String>, changing: bool) -> (Named<Value>, Named<Failure>) {
-        let mut defined = Vec::new();
-        let mut unrendered = Vec::new();
-        for name in wanted {
-            let outcome = match self.variable(name) {
-                // No template changes the variables of all hosts, and they are many.
-                Outcome::Value(value) if changing && Owned::owner_of(&value).is_none() => {
-                    self.settled(value).map_or_else(Outcome::Failed, |value| Outcome::Value(changing_variable(&value)))
-                }
-                outcome => outcome,
-            };
-            match outcome {
-                Outcome::Missing => {}
-                Outcome::Value(value) => defined.push((name.clone(), value)),
-                // Leave it out, so that `default` and `is defined` see an undefined name, as in Ansible.
-                Outcome::Failed(failure) if failure.sort == Sort::Undefined => unrendered.push((name.clone(), failure)),
-                Outcome::Failed(failure) => defined.push((name.clone(), failure.into_value())),
-            }
-        }
-        (defined, unrendered)
-    }
-
-    /// Gives the variables with these names their encrypted text, if no password of the run opens it.
-    fn leave_encrypted(&self, names: &BTreeSet<String>, defined: &mut Named<Value>) {
-        for (name, value) in defined.iter_mut().filter(|(name, _)| names.contains(name)) {
-            if let Some(Variable::Source(node)) = self.scope.get(name)
-                && node.tag.as_deref() == Some("!vault")
-            {
-                *value = Value::from(node.as_str());
-            }
-        }
-    }
-
-    /// Returns the folders in which included files are searched for.
-    fn shelves(&self) -> Vec<PathBuf> {
-        let folders = self.scope.folders();
-        let mut shelves: Vec<PathBuf> =
-            folders.iter().flat_map(|folder| [folder.join("templates"), folder.clone()]).collect();
-        match &self.beside {
-            Some(Beside::First(folder)) => shelves.insert(0, folder.clone()),
-            Some(Beside::Last(folder)) => shelves.extend([folder.join("templates"), folder.clone()]),
-            None => {}
-        }
-        shelves
+    fn failure(&self, marker: &Marker, used_at: Option<&Place>) -> Failure {
+        rendering::with(self, || fault::failure(marker, self.scope, used_at))
     }
 
     fn variable(&self, name: &str) -> Outcome {
@@ -464,12 +298,10 @@ fn encrypted(place: &Place) -> Problem {
         .help("give its password with `--vault-password-file FILE`, `--vault-id ID@FILE` or `--ask-vault-pass`")
 }
 
-/// Restores the line feeds at the end of a template, of which Jinja drops one, and one more after a block, as Ansible does.
-fn with_last_line_feeds(mut filled: String, template: &str) -> String {
+/// Restores the line ends at the end of a template, of which Jinja drops one, and one more after a block, as Ansible does.
+fn with_last_line_ends(filled: &str, template: &str, line_end: &str) -> String {
     let ends = |text: &str| {
         text.bytes().rev().take_while(|byte| matches!(byte, b'\n' | b'\r')).filter(|b| *b == b'\n').count()
     };
-    let missing = ends(template).saturating_sub(ends(&filled));
-    filled.extend(std::iter::repeat_n('\n', missing));
-    filled
+    filled.to_owned() + &line_end.repeat(ends(template).saturating_sub(ends(filled)))
 }

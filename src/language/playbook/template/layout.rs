@@ -2,8 +2,7 @@
 
 use std::borrow::Cow;
 
-use minijinja::Environment;
-use minijinja::syntax::SyntaxConfig;
+use super::syntax::Manner;
 
 /// How a template file is read, as set by `#jinja2:` in its first line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -117,22 +116,10 @@ impl Layout {
         Ok(Cow::Owned(format!("{header}\n{body}")))
     }
 
-    /// Returns whether white space around blocks is removed: the line feed behind them, and what is before them in their line.
-    pub(super) fn blocks(&self) -> (bool, bool) {
-        (self.trim_blocks, self.lstrip_blocks)
-    }
-
-    /// Sets the white space in an engine.
-    pub(super) fn apply(&self, env: &mut Environment<'static>) {
-        let syntax = SyntaxConfig::builder()
-            .trim_blocks(self.trim_blocks)
-            .lstrip_blocks(self.lstrip_blocks)
-            .keep_trailing_newline(self.keep_trailing_newline)
-            .build();
-        // The builder refuses delimiters that clash; these are Jinja's own.
-        if let Ok(syntax) = syntax {
-            env.set_syntax(syntax);
-        }
+    /// Returns how the parser treats white space.
+    pub(super) fn manner(&self) -> Manner {
+        let Self { trim_blocks, lstrip_blocks, keep_trailing_newline, .. } = *self;
+        Manner { trim_blocks, lstrip_blocks, keep_trailing_newline, ..Manner::FILE }
     }
 
     /// Returns a template with Jinja's own delimiters instead of others.
@@ -144,7 +131,8 @@ impl Layout {
         let mut made = String::with_capacity(template.len());
         let mut rest = template;
         while let Some(first) = rest.chars().next() {
-            let own = self.delimiters.iter().zip(USUAL).find(|((begin, _), _)| rest.starts_with(begin.as_str()));
+            let fitting = self.delimiters.iter().zip(USUAL).filter(|((begin, _), _)| rest.starts_with(begin.as_str()));
+            let own = fitting.max_by_key(|((begin, _), _)| begin.len());
             if let Some(behind) = self.line(rest, &mut made) {
                 rest = behind;
             } else if let Some(((begin, end), (usual_begin, usual_end))) = own {
@@ -185,12 +173,9 @@ impl Layout {
         Some(rest)
     }
 
-    /// Gives a rendered text the line ends that the first line asks for.
-    pub(super) fn with_line_ends(&self, text: String) -> String {
-        match &self.newline_sequence {
-            Some(end) => text.replace("\r\n", "\n").replace('\n', end),
-            None => text,
-        }
+    /// Returns what ends the lines of the template's own text.
+    pub(super) fn line_end(&self) -> &str {
+        self.newline_sequence.as_deref().unwrap_or("\n")
     }
 }
 

@@ -1,6 +1,7 @@
 //! Lists and mappings of variables, whose templates are rendered when they are used.
 //!
 //! As in Ansible, a part that no template uses runs no lookup and may be undefined, and one part may use another.
+//! Lists and mappings with markers are of the same kinds, since these note each marker that they hand out.
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
@@ -9,6 +10,7 @@ use indexmap::IndexMap;
 use minijinja::value::{Enumerator, Object, ObjectRepr, Value, ValueKind};
 
 use super::failure::{Failure, Sort};
+use super::marker::{Marker, is_marker, note};
 use super::rendering;
 use crate::inventory::Node;
 
@@ -34,14 +36,14 @@ impl Slot {
     }
 
     fn is_plain(&self) -> bool {
-        matches!(self, Self::Filled(_))
+        matches!(self, Self::Filled(value) if !is_marker(value))
     }
 
     fn value(&self) -> Option<Value> {
-        match self {
-            Self::Filled(value) => Some(value.clone()),
-            Self::Open(template) => Some(template.rendered()?.unwrap_or_else(rendering::failed)),
-        }
+        Some(note(match self {
+            Self::Filled(value) => value.clone(),
+            Self::Open(template) => template.rendered()?.unwrap_or_else(|failure| Marker::from(failure).into_value()),
+        }))
     }
 }
 
@@ -78,6 +80,34 @@ pub(super) fn mapping(entries: Vec<(Value, Slot)>) -> Value {
     let texts = entries.keys().filter(|_| has_typed_keys).map(key_text).enumerate();
     let by_text = texts.map(|(at, text)| (text, at)).collect();
     Value::from_object(Mapping { entries, by_text })
+}
+
+/// Returns a list of values, among which there may be markers.
+pub(super) fn values(items: Vec<Value>) -> Value {
+    if items.iter().any(is_marker) {
+        Value::from_object(List(items.into_iter().map(Slot::Filled).collect()))
+    } else {
+        Value::from(items)
+    }
+}
+
+/// Returns a mapping of values, among which there may be markers.
+pub(super) fn entries(entries: Vec<(Value, Value)>) -> Value {
+    if entries.iter().any(|(_, value)| is_marker(value)) {
+        return mapping(entries.into_iter().map(|(key, value)| (key, Slot::Filled(value))).collect());
+    }
+    Value::from_pairs(entries)
+}
+
+/// Returns the markers among the items of a list, without rendering any.
+pub(super) fn markers_in(list: &Value) -> impl Iterator<Item = Marker> {
+    let slots = list.downcast_object_ref::<List>().into_iter().flat_map(|list| &list.0);
+    slots.filter_map(|slot| if let Slot::Filled(value) = slot { Marker::of(value) } else { None })
+}
+
+/// Whether a value is a list or a mapping of this file.
+pub(super) fn is_lazy(value: &Value) -> bool {
+    is_mapping(value) || value.downcast_object_ref::<List>().is_some()
 }
 
 /// Whether a value is a mapping of this file.

@@ -3,21 +3,22 @@
 use minijinja::value::{Kwargs, Value, ValueKind, from_args};
 use minijinja::{Error, ErrorKind, State};
 
-use super::tokens::{Kind, Token};
+use super::marker::quietly;
+use super::python::arithmetic::{Number, for_format};
+use super::python::items::{entries, items, tuple};
+use super::python::text::text;
+use super::syntax::tree::CHANGES;
+use super::{arguments::Arguments, lazy};
 
 /// Methods of Python that only Ansible's templates have; no other value here has one with such a name.
-const LACKING: &[&str] = &[
+pub(super) const LACKING: &[&str] = &[
     "as_integer_ratio",
     "astimezone",
     "bit_count",
-    "bit_length",
-    "expandtabs",
     "format_map",
     "fromkeys",
-    "is_integer",
     "isocalendar",
     "isprintable",
-    "istitle",
     "maketrans",
     "timetuple",
     "toordinal",
@@ -26,23 +27,26 @@ const LACKING: &[&str] = &[
     "utcoffset",
 ];
 
-/// What a macro was called with besides its own arguments; only Ansible's templates have it.
-pub(super) const OF_MACROS: [&str; 2] = ["varargs", "kwargs"];
+/// The other methods of texts, of lists, of mappings and of numbers.
+const OF_TEXTS: &str = "capitalize casefold center count decode encode endswith expandtabs find format hex index isalnum isalpha isascii isdecimal isdigit \
+    isidentifier islower isnumeric isspace istitle isupper join ljust lower lstrip partition removeprefix removesuffix replace rfind rindex rjust rpartition \
+    rsplit rstrip split splitlines startswith strip swapcase title upper zfill";
+const OF_LISTS: &str = "copy count index";
+const OF_MAPPINGS: &str = "copy get items keys values";
+const OF_NUMBERS: &str =
+    "bit_length conjugate from_bytes hex is_integer to_bytes __and__ __lshift__ __or__ __rshift__ __xor__";
 
-/// Returns whether a template has a macro.
-pub(super) fn has_macro(tokens: &[Token<'_>]) -> bool {
-    tokens.windows(2).any(|window| matches!(window, [tag, word] if tag.text.starts_with("{%") && word.text == "macro"))
-}
-
-/// Returns the first use of a method or a name that only Ansible's templates have.
-pub(super) fn lacking<'a, 't>(tokens: &'a [Token<'t>]) -> Option<&'a Token<'t>> {
-    let calls = tokens.windows(3).filter_map(|window| match window {
-        [dot, name, open] if dot.text == "." && open.text == "(" => Some(name),
-        _ => None,
-    });
-    let of_macros = |token: &&Token<'_>| token.kind == Kind::Name && OF_MACROS.contains(&token.text);
-    let method = calls.into_iter().find(|name| LACKING.contains(&name.text));
-    method.or_else(|| tokens.iter().find(of_macros).filter(|_| has_macro(tokens)))
+/// Whether Python has a method with this name for a value. Any other name is undefined.
+pub(super) fn is_of(value: &Value, name: &str) -> bool {
+    let names = match value.kind() {
+        ValueKind::String | ValueKind::Bytes => OF_TEXTS,
+        ValueKind::Seq | ValueKind::Iterable | ValueKind::Map if CHANGES.contains(&name) => return true,
+        ValueKind::Seq | ValueKind::Iterable => OF_LISTS,
+        ValueKind::Map => OF_MAPPINGS,
+        ValueKind::Number | ValueKind::Bool => OF_NUMBERS,
+        _ => return false,
+    };
+    names.split(' ').any(|own| own == name) || LACKING.contains(&name)
 }
 
 /// The longest text that padding may make.
@@ -54,7 +58,7 @@ pub(super) fn method(state: &mut State<'_, '_>, value: &Value, name: &str, args:
         ValueKind::String => of_text(value.as_str().unwrap_or_default(), name, args),
         ValueKind::Seq | ValueKind::Iterable => of_list(value, name, args),
         ValueKind::Map => of_mapping(value, name, args),
-        _ => Err(Error::from(ErrorKind::UnknownMethod)),
+        _ => of_number(value, name),
     };
     match own {
         Err(error) if error.kind() == ErrorKind::UnknownMethod => {
@@ -69,8 +73,26 @@ fn wrong(what: &'static str) -> Error {
 }
 
 fn of_text(text: &str, name: &str, args: &[Value]) -> Result<Value, Error> {
-    let tuple = |parts: [&str; 3]| parts.into_iter().map(Value::from).collect::<Value>();
+    let tuple = |parts: [&str; 3]| tuple(parts.map(Value::from).into());
     Ok(match name {
+        "format" => formatted(text, Arguments::of(args))?,
+        "join" => {
+            let (all,): (&Value,) = from_args(args)?;
+            let all = items(all)?;
+            let texts: Option<Vec<&str>> = all.iter().map(Value::as_str).collect();
+            Value::from(
+                texts
+                    .filter(|all| all.len().saturating_mul(text.len()) <= PADDED << 4)
+                    .ok_or_else(|| wrong("join takes only texts"))?
+                    .join(text),
+            )
+        }
+        "title" => Value::from(titled(text)),
+        "istitle" => Value::from(text.contains(char::is_uppercase) && titled(text) == text),
+        "expandtabs" => {
+            let (size,): (Option<u8>,) = from_args(args)?;
+            Value::from(without_tabs(text, size.unwrap_or(8).into()))
+        }
         "split" | "rsplit" => {
             let (separator, most) = splitting(args)?;
             split(text, separator.as_deref(), most, name == "rsplit")?.into_iter().map(Value::from).collect()
@@ -121,6 +143,48 @@ fn of_text(text: &str, name: &str, args: &[Value]) -> Result<Value, Error> {
         "encode" | "decode" => Value::from(text),
         _ => return Err(Error::from(ErrorKind::UnknownMethod)),
     })
+}
+
+fn formatted(format: &str, mut arguments: Arguments) -> Result<Value, Error> {
+    // A place without a format of its own has the value's text.
+    let is_plain = !format.contains(':');
+    for value in arguments.plain.iter_mut().chain(arguments.named.iter_mut().map(|(_, value)| value)) {
+        *value = if is_plain && value.is_number() { Value::from(text(value)?) } else { for_format(value)? };
+    }
+    minijinja::formatting::format(minijinja::formatting::FormatStyle::StrFormat, format, &arguments.into_values())
+        .map(Value::from)
+}
+
+fn titled(text: &str) -> String {
+    let mut made = String::with_capacity(text.len());
+    for sign in text.chars() {
+        if made.ends_with(char::is_alphabetic) {
+            made.extend(sign.to_lowercase())
+        } else {
+            made.extend(sign.to_uppercase())
+        }
+    }
+    made
+}
+
+fn without_tabs(text: &str, size: usize) -> String {
+    let (mut made, mut column) = (String::new(), 0_usize);
+    for sign in text.chars() {
+        let (sign, times) = if sign == '\t' { (' ', size - column.checked_rem(size).unwrap_or(0)) } else { (sign, 1) };
+        made.extend(std::iter::repeat_n(sign, times));
+        column = if matches!(sign, '\n' | '\r') { 0 } else { column + times };
+    }
+    made
+}
+
+fn of_number(value: &Value, name: &str) -> Result<Value, Error> {
+    match (name, Number::of(value)) {
+        ("bit_length", Some(Number::Whole(number))) => {
+            Ok(Value::from(u128::BITS - number.unsigned_abs().leading_zeros()))
+        }
+        ("is_integer", Some(number)) => Ok(Value::from(number.float().fract() == 0.0)),
+        _ => Err(Error::from(ErrorKind::UnknownMethod)),
+    }
 }
 
 /// Reads `split(sep=none, maxsplit=-1)`.
@@ -202,17 +266,19 @@ fn of_list(value: &Value, name: &str, args: &[Value]) -> Result<Value, Error> {
         }
         "copy" => {
             let () = from_args(args)?;
-            Ok(value.try_iter()?.collect())
+            quietly(|| items(value)).map(lazy::values)
         }
         _ => Err(Error::from(ErrorKind::UnknownMethod)),
     }
 }
 
 fn of_mapping(value: &Value, name: &str, args: &[Value]) -> Result<Value, Error> {
-    if name != "copy" {
-        return Err(Error::from(ErrorKind::UnknownMethod));
-    }
-    let () = from_args(args)?;
-    let entries = value.try_iter()?.map(|key| value.get_item(&key).map(|item| (key, item)));
-    Ok(super::data::map(entries.collect::<Result<Vec<_>, _>>()?))
+    let all = || from_args::<()>(args).and_then(|()| quietly(|| entries(value)));
+    Ok(match name {
+        "copy" => lazy::entries(all()?),
+        "keys" => Value::from(items(value)?),
+        "values" => lazy::values(all()?.into_iter().map(|(_, item)| item).collect()),
+        "items" => all()?.into_iter().map(|(key, item)| tuple(vec![key, item])).collect(),
+        _ => return Err(Error::from(ErrorKind::UnknownMethod)),
+    })
 }

@@ -3,40 +3,40 @@
 //! Lookups read files and run programs of the control machine, as in Ansible.
 
 mod about;
+mod arguments;
+mod calls;
 mod chance;
 mod changing;
 mod checks;
-mod comparing;
 mod data;
 mod engine;
+mod evaluator;
 mod facts;
 mod failure;
 mod fault;
 mod filters;
 mod frame;
-mod includes;
 mod layout;
 mod lazy;
 mod lookups;
+mod marker;
 mod methods;
-mod missing;
+mod namespace;
 mod native;
 mod needs;
 mod of_run;
+mod omit;
 mod output;
 mod owned;
 mod paper;
-mod parts;
-mod plain;
 mod plugins;
-mod questions;
+mod python;
 mod reading;
 mod rendering;
-mod rewriting;
 mod scope;
 mod secrets;
-mod strange;
-mod tokens;
+mod signatures;
+mod syntax;
 mod unrendered;
 mod uses;
 mod yaml;
@@ -48,7 +48,6 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use minijinja::Environment;
 use minijinja::value::{Value as Raw, ValueKind};
 use serde_json::{Map, Value};
 
@@ -57,13 +56,13 @@ pub use self::about::About;
 pub use self::data::EngineValue;
 #[expect(deprecated, reason = "the former name stays")]
 pub use self::data::Ready;
-use self::data::{Times, is_omit, to_json_with};
+use self::data::{Times, to_json_with};
 #[doc(hidden)]
 pub use self::facts::is_fact;
 #[doc(hidden)]
 pub use self::facts::{FactUse, GATHERED};
 use self::failure::{Failure, Sort};
-use self::fault::{Spot, with_use};
+use self::fault::with_use;
 #[doc(hidden)]
 pub use self::filters::json_text;
 use self::frame::{Beside, Frame};
@@ -72,12 +71,13 @@ use self::lookups::Call;
 #[doc(hidden)]
 pub use self::lookups::text_of;
 use self::of_run::Shared;
+use self::omit::is_omit;
 #[doc(hidden)]
 pub use self::reading::NamesIn;
-use self::rewriting::Manner;
 use self::scope::OnPaper;
 pub use self::scope::{Scope, Variable};
-pub use self::tokens::is_template;
+use self::syntax::Manner;
+pub use self::syntax::tokens::is_template;
 #[doc(hidden)]
 pub use self::unrendered::unrendered;
 use crate::ansible::Ansible;
@@ -122,7 +122,6 @@ impl Verdict {
 /// The template engine: Jinja as in Ansible 2.19, with native types and one budget per template.
 #[derive(Debug)]
 pub struct Templates {
-    env: &'static Environment<'static>,
     shared: Shared,
     ansible: Ansible,
 }
@@ -137,13 +136,20 @@ impl Templates {
     /// Creates an engine with all filters, tests and functions.
     #[must_use]
     pub fn new() -> Self {
-        Self { env: &engine::ENGINE, shared: Shared::default(), ansible: Ansible::default() }
+        Self { shared: Shared::default(), ansible: Ansible::default() }
     }
 
     /// Sets the vault that decrypts the values of [`Templates::value`].
     #[must_use]
     pub fn with_vault(mut self, vault: Vault) -> Self {
         self.shared.vault = vault;
+        self
+    }
+
+    /// Sets Ansible's setting `jinja2_extensions`. The tags `do`, `break` and `continue` work without it, with a warning.
+    #[must_use]
+    pub fn with_extensions(mut self, extensions: &str) -> Self {
+        extensions.clone_into(&mut self.shared.extensions);
         self
     }
 
@@ -179,7 +185,7 @@ impl Templates {
     }
 
     fn frame<'f>(&'f self, scope: &'f dyn Scope) -> Frame<'f> {
-        Frame::new(self.env, scope).sharing(&self.shared)
+        Frame::new(scope).sharing(&self.shared)
     }
 
     /// Returns whether all expressions hold; evaluates them in order, up to the first that does not.
@@ -226,8 +232,7 @@ impl Templates {
     pub fn evaluate(&self, expression: &Expression, scope: &dyn Scope) -> Result<Value, Problem> {
         let frame = self.frame(scope);
         let value = self::expression(&frame, expression).map_err(problem)?;
-        let Expression { place, text } = expression;
-        json(&frame, &value, place, Times::Printed, || frame.undefined_in_text(text, place, !is_template(text)))
+        json(&frame, &value, &expression.place, Times::Printed)
     }
 
     /// Returns the value of a node with all its templates rendered, including those in keys of mappings.
@@ -259,14 +264,14 @@ impl Templates {
     pub fn defined_parts(&self, node: &Node, scope: &dyn Scope) -> Result<Value, Problem> {
         let frame = self.frame(scope);
         let value = frame.without_undefined(&self.shared.vault.opened(node)).map_err(problem)?;
-        json(&frame, &value, &node.place, Times::Printed, || None)
+        json(&frame, &value, &node.place, Times::Printed)
     }
 
     fn data(&self, node: &Node, scope: &dyn Scope, times: Times) -> Result<Value, Problem> {
         let frame = self.frame(scope);
         let node = self.shared.vault.opened(node);
         let value = frame.node(&node).map_err(problem)?;
-        json(&frame, &value, &node.place, times, || frame.undefined_in(&node))
+        json(&frame, &value, &node.place, times)
     }
 
     /// Converts a variable to data. Unlike [`EngineValue::to_data`], this fills `hostvars`.
@@ -297,14 +302,11 @@ impl Templates {
     pub fn file(&self, text: &str, place: &Place, scope: &dyn Scope) -> Result<String, Problem> {
         let (layout, body) = Layout::from_header(text).map_err(|what| Problem::new(place, what))?;
         let beside = place.source.name.parent().map(|folder| Beside::Last(folder.to_path_buf()));
-        if layout == Layout::default() {
-            let frame = self.frame(scope).beside(beside);
-            return filled_text(&frame, body, place, false);
+        // Ansible does not even change the line ends of such a file.
+        if body.len() == text.len() && !is_template(text) {
+            return Ok(text.to_owned());
         }
-        let mut env = self.env.clone();
-        layout.apply(&mut env);
-        let frame = Frame::new(&env, scope).sharing(&self.shared).beside(beside).laid_out(&layout);
-        filled_text(&frame, &layout.usual(body), place, false).map(|text| layout.with_line_ends(text))
+        filled_text(&self.frame(scope).beside(beside).laid_out(&layout), &layout.usual(body), place, false)
     }
 
     /// Looks something up, as `lookup` in templates and the loops `with_NAME` do.
@@ -343,12 +345,8 @@ impl Templates {
     /// A syntax error, or an unknown option in the first line.
     pub fn check_file(&self, text: &str, place: &Place) -> Result<(), Problem> {
         let (layout, body) = Layout::from_header(text).map_err(|what| Problem::new(place, what))?;
-        if layout == Layout::default() {
-            return Frame::new(self.env, &OnPaper(&self.ansible)).well_formed(body, place).map_err(problem);
-        }
-        let mut env = self.env.clone();
-        layout.apply(&mut env);
-        Frame::new(&env, &OnPaper(&self.ansible)).well_formed(&layout.usual(body), place).map_err(problem)
+        let reading = reading::read_as(&layout.usual(body), layout.manner());
+        frame::handover::refusal(&reading, place, &self.ansible).map(problem).map_or(Ok(()), Err)
     }
 
     /// Returns the text of a template file with Jinja's own delimiters, if its first line sets others, for the checks before the run.
@@ -392,7 +390,7 @@ impl Templates {
         }
         let faults = self.all_faults(text, place, kind);
         // What an installed ansible-core has may be missing for the next playbook.
-        if faults.is_empty() && !reading.is_foreign {
+        if faults.is_empty() && plugins::foreign(reading.names()).next().is_none() && reading.tree.is_ok() {
             is_sound.get_or_init(|| ());
         }
         faults
@@ -403,19 +401,18 @@ impl Templates {
             return self.check_file(text, place).err().into_iter().collect();
         }
         let bare = kind == TextKind::Expression;
-        let inner = if bare { tokens::single_expression(text) } else { None }.unwrap_or(0..text.len());
-        let spot = Spot { place, whole: text, offset: inner.start, literal: kind == TextKind::Value };
-        let faults = paper::faults(text.get(inner).unwrap_or_default(), spot, bare, &self.ansible);
+        let reading =
+            reading::read_as(text, Manner { is_bare: bare, is_literal: kind == TextKind::Value, ..Manner::FILE });
+        let faults = paper::faults(&reading, place, &self.ansible);
         // Nothing is read or run before the run, and files may appear later.
-        let is_handed_over = || reading::read(text, bare).form(Manner::default()).refused(self.env).is_some();
-        let depends = plugins::looks_outside(&tokens::tokens(text, bare)) || is_handed_over();
-        let names = Self::names_in(text, bare);
+        let depends = reading.looks_outside();
+        let names = reading.names();
         let open = || !names.undeclared.is_empty() || !names.guarded.is_empty();
         if !faults.is_empty() || depends || open() {
             return faults;
         }
         let scope = OnPaper(&self.ansible);
-        let frame = Frame::new(self.env, &scope);
+        let frame = Frame::new(&scope);
         let failure = match kind {
             TextKind::Expression => {
                 expression(&frame, &Expression { place: place.clone(), text: text.to_owned() }).err()
@@ -428,9 +425,7 @@ impl Templates {
                 frame.node(&Node::new(place, value)).err()
             }
         };
-        // The engine leaves out names in slices when it lists the names that a template uses.
-        let sees_all = reading::read(text, bare).names.is_empty();
-        failure.filter(|failure| sees_all || failure.sort != Sort::Undefined).map(problem).into_iter().collect()
+        failure.map(problem).into_iter().collect()
     }
 
     /// Reports a value that can't be rendered, whatever the variables are, because something in it can't be decrypted.
@@ -449,7 +444,7 @@ impl Templates {
     /// Returns the place of a part of the text at `place`.
     #[doc(hidden)]
     pub fn place_in(text: &str, place: &Place, part: &Range<usize>) -> Place {
-        Spot { place, whole: text, offset: 0, literal: false }.place(part.clone())
+        fault::place_in(text, place, part)
     }
 
     /// Returns the names that a template, or with `bare` an expression without braces, uses and guards.
@@ -476,31 +471,22 @@ impl Templates {
     }
 }
 
-fn expression(frame: &Frame<'_>, expression: &Expression) -> Result<Raw, Failure> {
-    let text = expression.text.as_str();
-    // `when: "{{ x }}"` is common enough to be read as `when: x`; the value of `x` is not evaluated again.
-    let inner = tokens::single_expression(text).unwrap_or(0..text.len());
-    let spot = Spot { place: &expression.place, whole: text, offset: inner.start, literal: false };
-    let text = text.get(inner).unwrap_or_default();
+fn expression(frame: &Frame<'_>, Expression { text, place }: &Expression) -> Result<Raw, Failure> {
     if text.trim().is_empty() {
-        return Err(Failure::new(Sort::Other, Problem::new(&expression.place, "the expression is empty")));
+        return Err(Failure::new(Sort::Other, Problem::new(place, "the expression is empty")));
     }
-    frame.expression(text, spot)
+    frame.expression(text, place)
 }
 
 /// Refuses a text that says "no", such as the one from `-e maint=false`, where Jinja would take it for true.
-fn no_false_text(frame: &Frame<'_>, condition: &Expression) -> Result<(), Problem> {
-    let text = condition.text.as_str();
-    let inner = tokens::single_expression(text).unwrap_or(0..text.len());
-    let spot = |offset: usize| Spot { place: &condition.place, whole: text, offset, literal: false };
-    for (name, range) in &reading::read(text.get(inner.clone()).unwrap_or_default(), true).by_truth {
-        let at = inner.start + range.start;
-        let value = frame.expression(name, spot(at)).ok();
+fn no_false_text(frame: &Frame<'_>, Expression { text, place }: &Expression) -> Result<(), Problem> {
+    for (name, span) in &reading::read(text, true).names().by_truth {
+        let value = evaluator::Surroundings::variable(frame, name);
         let Some(said) = value.as_ref().and_then(Raw::as_str).filter(|said| !said.is_empty()) else { continue };
         if crate::inventory::truth(said) == Some(false) {
             let message =
                 format!("`{name}` is the text `{said}`, which counts as true in a condition: write `{name} | bool`");
-            return Err(Problem::new(&spot(inner.start).place(range.clone()), message));
+            return Err(Problem::new(&fault::place_in(text, place, span), message));
         }
     }
     Ok(())
@@ -519,25 +505,16 @@ fn loose_kind(value: &Raw) -> Option<&'static str> {
 }
 
 fn filled_text(frame: &Frame<'_>, text: &str, place: &Place, literal: bool) -> Result<String, Problem> {
-    frame.filled(text, place, literal).and_then(|filled| frame.using(|| filled.into_text())).map_err(problem)
+    frame.filled(text, place, literal).and_then(|value| frame.as_text(&value, place)).map_err(problem)
 }
 
-/// Converts the value of a template to data. If a part of it is undefined, `hole` says which.
-fn json(
-    frame: &Frame<'_>,
-    value: &Raw,
-    place: &Place,
-    times: Times,
-    hole: impl FnOnce() -> Option<Failure>,
-) -> Result<Value, Problem> {
+/// Converts the value of a template to data.
+fn json(frame: &Frame<'_>, value: &Raw, place: &Place, times: Times) -> Result<Value, Problem> {
     if is_omit(value) {
         return Ok(Value::Null);
     }
     let data = frame.using(|| to_json_with(value, times)).map_err(|failure| problem(with_use(failure, place)))?;
-    data.map_err(|error| match rendering::with(frame, hole).0 {
-        Some(failure) => problem(failure),
-        None => Problem::new(place, error.detail().unwrap_or("part of the value is undefined")),
-    })
+    data.map_err(|error| Problem::new(place, error.detail().unwrap_or("part of the value is undefined")))
 }
 
 fn problem(failure: Failure) -> Problem {

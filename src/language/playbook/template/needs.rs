@@ -1,88 +1,64 @@
 //! What a template needs in every case, so that a fault can be called certain before the run.
 
-use super::rewriting::Manner;
-use super::tokens::{Kind, Token, tokens};
-use super::{Templates, engine, plugins, reading};
-
-/// Words after which an undefined name may do no harm: they choose among values, or ask about one.
-const LENIENT: [&str; 12] =
-    ["and", "or", "if", "is", "default", "d", "ternary", "type_debug", "lookup", "query", "q", "{"];
-/// Statements whose body may not be rendered.
-const AROUND: [&str; 4] = ["if", "for", "macro", "call"];
+use super::calls::passes_markers_on;
+use super::syntax::tree::{Argument, Comparison, Expression, Kind, Statement};
+use super::{Templates, reading};
 
 impl Templates {
     /// Whether the text fails without this variable, whatever the other variables are. In doubt, it does not.
     #[doc(hidden)]
     #[must_use]
     pub fn always_needs(text: &str, bare: bool, name: &str) -> bool {
-        let cut = tokens(text, bare);
-        if bare {
-            return is_needed(&cut, name);
-        }
-        let mut depth = 0_usize;
-        for tag in cut.split_inclusive(|token| token.kind == Kind::End) {
-            let Some(at) = tag.iter().position(|token| token.kind == Kind::Begin) else { continue };
-            let Some((begin, inside)) = tag.get(at..).and_then(<[_]>::split_first) else { continue };
-            let statement = inside.first().filter(|_| begin.text.starts_with("{%")).map(|token| token.text);
-            let expression = match statement {
-                None => inside,
-                Some("if" | "for") => inside.get(1..).unwrap_or_default(),
-                Some("extends") => return false,
-                Some(_) => &[],
-            };
-            if depth == 0 && is_needed(expression, name) {
-                return true;
-            }
-            match statement {
-                Some(word) if AROUND.contains(&word) => depth += 1,
-                Some(word) if word.strip_prefix("end").is_some_and(|word| AROUND.contains(&word)) => {
-                    depth = depth.saturating_sub(1);
-                }
-                _ => {}
-            }
-        }
-        false
+        let reading = reading::read(text, bare);
+        let Some(tree) = reading.tree.as_ref().ok().filter(|tree| !tree.extends) else { return false };
+        let is_needed = |statement: &Statement| match statement {
+            Statement::Output(expression) => needs(expression, name),
+            Statement::If { branches, .. } => branches.first().is_some_and(|(condition, _)| needs(condition, name)),
+            Statement::For(written) => needs(&written.items, name),
+            _ => false,
+        };
+        reading.names().first_uses.contains_key(name) && tree.body.iter().any(is_needed)
     }
 
     /// Whether an unknown filter, test or lookup in the text may be passed by. Jinja minds one in a branch only when it takes that branch.
     #[doc(hidden)]
     #[must_use]
     pub fn may_pass_by(text: &str, bare: bool) -> bool {
-        let cut = tokens(text, bare);
-        let branches = cut.iter().any(|token| token.kind == Kind::Name && token.text == "if");
-        branches && reading::read(text, bare).form(Manner::default()).refused(&engine::ENGINE).is_none()
+        reading::read(text, bare).names().has_branches
     }
 
     /// Whether the text depends on more than its variables, such as files, programs, chance or the time.
     #[doc(hidden)]
     #[must_use]
     pub fn looks_outside(text: &str, bare: bool) -> bool {
-        *reading::read(text, bare).looks_outside.get_or_init(|| {
-            let cut = tokens(text, bare);
-            let asks_the_time =
-                cut.iter().any(|token| token.kind == Kind::Name && matches!(token.text, "now" | "strftime"));
-            asks_the_time || plugins::looks_outside(&cut)
-        })
+        reading::read(text, bare).looks_outside()
     }
 }
 
-/// Whether an expression uses the variable, and has nothing that could do without it.
-fn is_needed(expression: &[Token<'_>], name: &str) -> bool {
-    let mut before = None;
-    let mut is_used = false;
-    for (at, token) in expression.iter().enumerate() {
-        let follows_value = before.is_some_and(|(kind, text)| kind == Kind::Name || matches!(text, ")" | "]"));
-        // A list may keep an undefined item that nobody asks for.
-        let opens_list = token.text == "[" && (!follows_value || before.is_some_and(|(_, text)| text == "in"));
-        if opens_list || LENIENT.contains(&token.text) {
-            return false;
+/// Whether an expression gives a marker, or fails, if the variable is undefined.
+fn needs(expression: &Expression, name: &str) -> bool {
+    let any = |arguments: &[Argument]| arguments.iter().any(|argument| needs(&argument.value, name));
+    match &expression.kind {
+        Kind::Variable(own) => &**own == name,
+        Kind::Part(first, _)
+        | Kind::Slice(first, _)
+        | Kind::And(first, _)
+        | Kind::Or(first, _)
+        | Kind::If { condition: first, .. }
+        | Kind::Call(first, _) => needs(first, name),
+        Kind::Not(_) | Kind::Negative(_) | Kind::Arithmetic(..) | Kind::Joined(_) => {
+            expression.parts().iter().any(|part| needs(part, name))
         }
-        let is_part = before.is_some_and(|(_, text)| matches!(text, "." | "|"));
-        let is_keyword = expression.get(at + 1).is_some_and(|next| next.text == "=");
-        is_used |= token.kind == Kind::Name && token.text == name && !is_part && !is_keyword;
-        before = Some((token.kind, token.text));
+        Kind::Compared(first, rest) => rest.first().is_some_and(|(comparison, second)| {
+            needs(second, name) || (needs(first, name) && !matches!(comparison, Comparison::In | Comparison::NotIn))
+        }),
+        Kind::Filter(applied) | Kind::Test(applied) => {
+            passes_markers_on(&applied.name) && (needs(&applied.subject, name) || any(&applied.arguments))
+        }
+        Kind::Method(applied) => needs(&applied.subject, name),
+        // A list may keep an undefined item that nobody asks for.
+        _ => false,
     }
-    is_used
 }
 
 #[cfg(test)]

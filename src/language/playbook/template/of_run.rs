@@ -9,6 +9,8 @@ use crate::inventory::Vault;
 #[derive(Debug, Default)]
 pub(super) struct Shared {
     pub(super) vault: Vault,
+    /// Ansible's setting `jinja2_extensions`.
+    pub(super) extensions: String,
     warnings: Mutex<IndexSet<String>>,
     /// Warnings that name no value, and so are also shown for a task with `no_log`.
     cautions: Mutex<IndexSet<String>>,

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use minijinja::value::{Enumerator, Object, Value};
 use parking_lot::Mutex;
 
-use super::failure::{Failure, Sort};
+use super::failure::Failure;
+use super::marker::{Marker, note};
 use super::rendering::{self, Owner};
 
 /// The variables of an owner.
@@ -50,11 +51,7 @@ impl Owned {
 
 impl Object for Owned {
     fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
-        match self.variable(key.as_str()?) {
-            Ok(value) => value,
-            Err(failure) if failure.sort == Sort::Undefined => None,
-            Err(failure) => Some(rendering::failed(failure)),
-        }
+        self.variable(key.as_str()?).unwrap_or_else(|failure| Some(note(Marker::from(failure).into_value())))
     }
 
     fn enumerate(self: &Arc<Self>) -> Enumerator {

@@ -5,8 +5,10 @@
 use minijinja::value::Value;
 use scoped_tls_hkt::scoped_thread_local;
 
-use super::failure::{Failure, Sort};
-use crate::inventory::{Node, Vault};
+use super::arguments::Arguments;
+use super::failure::Failure;
+use crate::ansible::Kind;
+use crate::inventory::{Node, Place, Vault};
 
 scoped_thread_local!(static CURRENT: for<'a> &'a (dyn Renderer + 'a));
 
@@ -30,17 +32,17 @@ pub(super) trait Renderer {
     /// Renders a part of a variable; `path` names it, as in `ports.web`.
     fn part(&self, path: &str, node: &Node) -> Result<Value, Failure>;
 
-    /// Renders the templates in a text literal.
-    fn embedded(&self, text: &str) -> Result<Value, Failure>;
-
     /// Returns the names of an owner's variables.
     fn names_of(&self, owner: &Owner) -> Vec<String>;
 
     /// Returns one variable of an owner, if it has one with that name.
     fn variable_of(&self, owner: &Owner, name: &str) -> Result<Option<Value>, Failure>;
 
-    /// Replaces the failure that the template has met so far, and returns it.
-    fn replace_met(&self, failure: Option<Failure>) -> Option<Failure>;
+    /// Calls the lookup that the first argument names, for a template at this place. The result may be a marker.
+    fn look_up(&self, arguments: Arguments, gives_list: bool, place: &Place) -> Value;
+
+    /// Applies a filter or test of Ansible to the first of the arguments. The result may be a marker.
+    fn apply(&self, kind: Kind, name: &str, arguments: &Arguments) -> Value;
 
     /// Returns the vault, which knows the secrets of the run.
     fn vault(&self) -> Option<&Vault>;
@@ -49,13 +51,9 @@ pub(super) trait Renderer {
     fn warn(&self, warning: String);
 }
 
-/// Calls `act` with `renderer` as the current one. Returns its result, and the first failure that a value had meanwhile.
-///
-/// The engine does not notice every failed value: it may print one, or compare it.
-pub(super) fn with<T>(renderer: &dyn Renderer, act: impl FnOnce() -> T) -> (T, Option<Failure>) {
-    let around = renderer.replace_met(None);
-    let result = CURRENT.set(renderer, act);
-    (result, renderer.replace_met(around))
+/// Calls `act` with `renderer` as the current one.
+pub(super) fn with<T>(renderer: &dyn Renderer, act: impl FnOnce() -> T) -> T {
+    CURRENT.set(renderer, act)
 }
 
 /// Asks the current renderer, if there is one.
@@ -66,24 +64,4 @@ pub(super) fn ask<T>(question: impl FnOnce(&dyn Renderer) -> T) -> Option<T> {
 /// Notes a warning for the operator. Each text is shown once in a run.
 pub(super) fn warn(warning: String) {
     ask(|renderer| renderer.warn(warning));
-}
-
-/// Notes that the template has used a value that fails, and returns what the engine gets in its place.
-pub(super) fn failed(failure: Failure) -> Value {
-    ask(|renderer| {
-        let first = renderer.replace_met(None).unwrap_or_else(|| failure.clone());
-        renderer.replace_met(Some(first));
-    });
-    failure.into_value()
-}
-
-/// Takes a part of a value before `default` or `is defined`: a part that needs an undefined variable is undefined, and does not fail.
-pub(super) fn guarded<E>(take: impl FnOnce() -> Result<Value, E>) -> Result<Value, E> {
-    let around = ask(|renderer| renderer.replace_met(None)).flatten();
-    let part = take();
-    match ask(|renderer| renderer.replace_met(around)).flatten() {
-        None => part,
-        Some(failure) if failure.sort == Sort::Undefined => Ok(Value::UNDEFINED),
-        Some(failure) => Ok(failed(failure)),
-    }
 }

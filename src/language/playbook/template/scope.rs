@@ -103,16 +103,3 @@ impl Scope for OnPaper<'_> {
         Some(self.0)
     }
 }
-
-/// A scope without anything.
-pub(super) struct Nothing;
-
-impl Scope for Nothing {
-    fn get(&self, _: &str) -> Option<Variable> {
-        None
-    }
-
-    fn names(&self) -> Vec<String> {
-        Vec::new()
-    }
-}

@@ -1,12 +1,9 @@
 //! Filters and tests for secrets: `vault`, `unvault`, `register_secret`, `mask_secrets` and `is vault_encrypted`.
 
-use std::collections::BTreeSet;
-
 use minijinja::value::{Kwargs, Value};
 use minijinja::{Environment, Error, ErrorKind};
 
 use super::rendering;
-use super::tokens::{Token, named_variables};
 use crate::inventory::{MASK, VaultKey, VaultKeys, is_encrypted};
 
 /// The vault ID of what the filter `vault` encrypts, unless it is given one.
@@ -21,21 +18,6 @@ pub(super) fn add(env: &mut Environment<'static>) {
         _ if value.is_undefined() => Err(Error::from(ErrorKind::UndefinedError)),
         text => Ok(text.is_some_and(|text| is_encrypted(text.as_bytes()) || ciphertext_of(text).is_some())),
     });
-}
-
-/// Returns the variables that a template only gives to `unvault` or `is vault_encrypted`. They need no password of the run.
-pub(super) fn left_encrypted(cut: &[Token<'_>]) -> BTreeSet<String> {
-    let is_taker = |token: &Token<'_>| matches!(token.text, "unvault" | "vault_encrypted");
-    if !cut.iter().any(is_taker) {
-        return BTreeSet::new();
-    }
-    let (taken, others): (Vec<_>, Vec<_>) = named_variables(cut).partition(|(_, range)| {
-        let mut behind = cut.iter().skip_while(|token| token.range.start < range.end);
-        behind.next().is_some_and(|token| matches!(token.text, "|" | "is"))
-            && behind.find(|token| !matches!(token.text, "not" | "ansible" | "builtin" | ".")).is_some_and(is_taker)
-    });
-    let names = taken.into_iter().map(|(name, _)| name);
-    names.filter(|name| others.iter().all(|(other, _)| other != name)).map(str::to_owned).collect()
 }
 
 /// Returns the encrypted value that a text was decrypted from, if there is one.

@@ -4,8 +4,9 @@ use libyaml_safer::{Emitter, Encoding, Event, MappingStyle, ScalarStyle, Sequenc
 use minijinja::value::{Kwargs, Value, ValueKind};
 use minijinja::{Environment, Error, ErrorKind};
 
-use super::data::{entries, is_omit};
+use super::data::entries;
 use super::filters::dates::{is_moment, is_time};
+use super::omit::is_omit;
 use super::output::Capped;
 use super::secrets::ciphertext_of;
 use crate::inventory::scalar;

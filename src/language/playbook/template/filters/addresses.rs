@@ -8,7 +8,7 @@ use minijinja::value::{Kwargs, Value, ValueKind};
 use minijinja::{Environment, Error};
 
 use self::network::Network;
-use super::{known, wrong};
+use super::wrong;
 
 /// Where Ansible has these filters, or once had them.
 const PREFIXES: [&str; 3] = ["", "ansible.utils.", "ansible.netcommon."];
@@ -49,7 +49,7 @@ fn network(value: &Value) -> Option<Network> {
 
 /// Applies a filter to a value, or to each in a list, where `false` is left out.
 fn of_each(value: &Value, filter: &dyn Fn(&Value) -> Result<Value, Error>) -> Result<Value, Error> {
-    if !matches!(known(value)?.kind(), ValueKind::Seq | ValueKind::Iterable) {
+    if !matches!(value.kind(), ValueKind::Seq | ValueKind::Iterable) {
         return filter(value);
     }
     let found: Vec<Value> = value.try_iter()?.map(|one| filter(&one)).collect::<Result<_, _>>()?;
@@ -106,7 +106,7 @@ fn subnet(value: &Value, prefix: Option<Value>, index: Option<i128>) -> Result<V
 
 /// `cidr_merge(action='merge')`: the fewest networks with the same addresses; with `span`, the smallest one around all.
 fn merged(value: &Value, action: Option<&str>) -> Result<Value, Error> {
-    let all: Option<Vec<Network>> = known(value)?.try_iter()?.map(|one| network(&one)).collect();
+    let all: Option<Vec<Network>> = value.try_iter()?.map(|one| network(&one)).collect();
     let all = all.ok_or_else(|| wrong("cidr_merge takes a list of addresses and networks"))?;
     match action.unwrap_or("merge") {
         "merge" => Ok(Network::merged(all).into_iter().map(|network| Value::from(network.cidr())).collect()),

@@ -1,11 +1,13 @@
 //! Filters on lists and mappings.
 
-use minijinja::value::{Kwargs, Rest, Tuple, Value, ValueKind};
+use minijinja::value::{Kwargs, Rest, Value, ValueKind};
 use minijinja::{Environment, Error, State};
 
 use super::super::data::map;
-use super::super::rendering;
-use super::{known, wrong};
+use super::super::marker::{is_marker, is_undefined, note};
+use super::super::python::items::{entries, items as list, tuple};
+use super::sequences::{at_path, distinct, part_of};
+use super::wrong;
 
 pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("combine", combine);
@@ -15,14 +17,6 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("subelements", subelements);
     env.add_filter("flatten", flatten);
     env.add_filter("product", product);
-    env.add_filter("selectattr", |state: &mut State<'_, '_>, items: &Value, how: Rest<Value>| {
-        by(state, items, &how, true)
-    });
-    env.add_filter("rejectattr", |state: &mut State<'_, '_>, items: &Value, how: Rest<Value>| {
-        by(state, items, &how, false)
-    });
-    env.add_filter("sum", sum);
-    env.add_filter("_sum", minijinja::filters::sum);
     env.add_filter("difference", |a: &Value, b: &Value| pick(a, b, false));
     env.add_filter("intersect", |a: &Value, b: &Value| pick(a, b, true));
     env.add_filter("union", |a: &Value, b: &Value| {
@@ -37,35 +31,10 @@ pub(super) fn add(env: &mut Environment<'static>) {
     });
 }
 
-fn list(value: &Value) -> Result<Vec<Value>, Error> {
-    match known(value)?.kind() {
-        ValueKind::Seq | ValueKind::Iterable => Ok(value.try_iter()?.collect()),
-        kind => Err(wrong(format!("expected a list, not {kind}"))),
-    }
-}
-
-/// Removes duplicates, and keeps the order in which the values first occur.
-fn distinct(items: Vec<Value>) -> Vec<Value> {
-    let mut found: Vec<Value> = Vec::new();
-    for item in items {
-        if !found.contains(&item) {
-            found.push(item);
-        }
-    }
-    found
-}
-
 /// Returns the distinct items of `a` that are in `b`, or with `inside` false those that are not.
 fn pick(a: &Value, b: &Value, inside: bool) -> Result<Vec<Value>, Error> {
     let b = list(b)?;
     Ok(distinct(list(a)?.into_iter().filter(|item| b.contains(item) == inside).collect()))
-}
-
-fn entries(value: &Value) -> Result<Vec<(Value, Value)>, Error> {
-    if known(value)?.kind() != ValueKind::Map {
-        return Err(wrong(format!("expected a mapping, not {}", value.kind())));
-    }
-    value.try_iter()?.map(|key| value.get_item(&key).map(|item| (key, item))).collect()
 }
 
 /// How two lists under the same key are merged: `list_merge=` of `combine`.
@@ -169,32 +138,18 @@ fn items2dict(value: &Value, options: Kwargs) -> Result<Value, Error> {
 /// `extract(container, more=none)`: looks up the value in the container, and then each key of `more` in the result.
 ///
 /// It is made for `groups['etcd'] | map('extract', hostvars, 'ansible_host')`. A missing entry is undefined.
-fn extract(key: &Value, container: &Value, more: Option<Value>, options: Kwargs) -> Result<Value, Error> {
-    let more = more.map_or_else(|| options.get::<Option<Value>>("morekeys"), |m| Ok(Some(m)))?;
-    options.assert_all_used()?;
-    if container.is_undefined() || key.is_undefined() {
-        return Ok(Value::UNDEFINED);
-    }
-    let mut found = rendering::guarded(|| container.get_item(key))?;
+fn extract(key: &Value, container: &Value, more: Option<Value>) -> Result<Value, Error> {
     let keys = match more {
-        None => Vec::new(),
         Some(keys) if keys.kind() == ValueKind::Seq => list(&keys)?,
-        Some(key) => vec![key],
+        key => key.into_iter().collect(),
     };
-    for key in keys {
-        if found.is_undefined() {
-            break;
-        }
-        found = rendering::guarded(|| found.get_item(&key))?;
-    }
-    Ok(found)
+    Ok(keys.into_iter().fold(part_of(container.clone(), key.clone()), part_of))
 }
 
 /// `subelements('a.b', skip_missing=false)`: pairs each item with each entry of its list at that path.
-fn subelements(value: &Value, path: &Value, skip: Option<bool>, options: Kwargs) -> Result<Vec<Value>, Error> {
-    let skip = skip.map_or_else(|| options.get::<Option<bool>>("skip_missing"), |s| Ok(Some(s)))?.unwrap_or(false);
-    options.assert_all_used()?;
-    let items = match known(value)?.kind() {
+fn subelements(value: &Value, path: &Value, skip: Option<Value>) -> Result<Vec<Value>, Error> {
+    let skip = super::is_on(skip);
+    let items = match value.kind() {
         ValueKind::Map => entries(value)?.into_iter().map(|(_, item)| item).collect(),
         _ => list(value)?,
     };
@@ -204,11 +159,12 @@ fn subelements(value: &Value, path: &Value, skip: Option<bool>, options: Kwargs)
     }
     let mut pairs = Vec::new();
     for item in items {
-        let inner = steps.iter().try_fold(item.clone(), at_path)?;
+        let inner = steps.iter().fold(item.clone(), at_path);
         match inner.kind() {
-            ValueKind::Undefined if skip => {}
+            _ if skip && is_undefined(&inner) => {}
+            _ if is_marker(&inner) && !is_undefined(&inner) => return Ok(vec![note(inner)]),
             ValueKind::Seq | ValueKind::Iterable => {
-                pairs.extend(list(&inner)?.into_iter().map(|part| Value::from(Tuple::from([item.clone(), part]))));
+                pairs.extend(list(&inner)?.into_iter().map(|part| tuple(vec![item.clone(), part])));
             }
             _ => return Err(wrong(format!("subelements: `{path}` must be a list in every item"))),
         }
@@ -240,9 +196,11 @@ fn flatten_into(flat: &mut Vec<Value>, items: Vec<Value>, levels: usize, skip: b
 }
 
 /// `product`: all combinations of one item from each list.
-fn product(state: &State<'_, '_>, value: &Value, others: Rest<Value>) -> Result<Vec<Value>, Error> {
+fn product(state: &State<'_, '_>, value: &Value, others: Rest<Value>, options: Kwargs) -> Result<Vec<Value>, Error> {
+    let times = options.get::<Option<u8>>("repeat")?.unwrap_or(1);
+    options.assert_all_used()?;
     let mut rows: Vec<Vec<Value>> = vec![Vec::new()];
-    for value in std::iter::once(value).chain(others.iter()) {
+    for value in std::iter::repeat_n(std::iter::once(value).chain(others.iter()), times.into()).flatten() {
         let items = list(value)?;
         let size = rows.len().saturating_mul(items.len());
         state.consume_fuel(u64::try_from(size).unwrap_or(u64::MAX))?;
@@ -251,67 +209,5 @@ fn product(state: &State<'_, '_>, value: &Value, others: Rest<Value>) -> Result<
             .flat_map(|row| items.iter().map(|item| row.iter().cloned().chain([item.clone()]).collect()))
             .collect();
     }
-    Ok(rows.into_iter().map(Value::from).collect())
-}
-
-/// `sum(attribute=none, start=0)`: fails if an item lacks the attribute, which the engine's own filter would count as 0.
-fn sum(state: &mut State<'_, '_>, value: &Value, attribute: Option<Value>, options: Kwargs) -> Result<Value, Error> {
-    let attribute = attribute.map_or_else(|| options.get::<Option<Value>>("attribute"), |a| Ok(Some(a)))?;
-    let start = options.get::<Option<Value>>("start")?;
-    options.assert_all_used()?;
-    let mut items = list(value)?;
-    if let Some(path) = attribute.as_ref() {
-        items = items.into_iter().map(|item| known(&at_path(item, path)?).cloned()).collect::<Result<_, _>>()?;
-    }
-    if start.as_ref().is_some_and(|start| start.kind() == ValueKind::Seq) {
-        let mut all = Vec::new();
-        for part in start.iter().chain(&items) {
-            all.extend(list(part)?);
-        }
-        return Ok(Value::from(all));
-    }
-    let all: Value = start.into_iter().chain(items).collect();
-    state.apply_filter("_sum", &[all])
-}
-
-/// Returns the value at a path such as `a.b` in an item; any part may be missing.
-fn at_path(item: Value, path: &Value) -> Result<Value, Error> {
-    let path = path.as_str().map_or_else(|| path.to_string(), str::to_owned);
-    let mut value = item;
-    for part in path.split('.') {
-        if value.is_undefined() {
-            break;
-        }
-        value = rendering::guarded(|| match part.parse::<usize>() {
-            Ok(index) if value.kind() == ValueKind::Seq => value.get_item_by_index(index),
-            _ => value.get_attr(part),
-        })?;
-    }
-    Ok(value)
-}
-
-/// Returns the items with an attribute that passes a test, or with `keep` false those where it fails.
-///
-/// A missing attribute is an error, except for the tests `defined` and `undefined`.
-fn by(state: &mut State<'_, '_>, items: &Value, how: &[Value], keep: bool) -> Result<Vec<Value>, Error> {
-    let (path, how) = how.split_first().ok_or_else(|| wrong("selectattr and rejectattr take an attribute"))?;
-    let (test, more) = how.split_first().map_or((None, how), |(test, more)| (test.as_str(), more));
-    let mut found = Vec::new();
-    for item in list(items)? {
-        let value = at_path(item.clone(), path)?;
-        let passed = match test {
-            Some(test) => {
-                if !matches!(test, "defined" | "undefined") {
-                    known(&value)?;
-                }
-                let arguments: Vec<Value> = std::iter::once(value).chain(more.iter().cloned()).collect();
-                state.perform_test(test, &arguments)?
-            }
-            None => known(&value)?.is_true(),
-        };
-        if passed == keep {
-            found.push(item);
-        }
-    }
-    Ok(found)
+    Ok(rows.into_iter().map(tuple).collect())
 }

@@ -4,7 +4,8 @@ use minijinja::value::{Kwargs, Rest, Value, ValueKind};
 use minijinja::{Environment, Error, State};
 
 use super::super::data::map;
-use super::{known, wrong};
+use super::super::python::items::{items, tuple};
+use super::wrong;
 
 pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("permutations", permutations);
@@ -12,14 +13,6 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("zip_longest", zip_longest);
     env.add_filter("rekey_on_member", rekey_on_member);
     env.add_filter("shuffle", shuffle);
-}
-
-/// Returns the items of a list, or the characters of a text.
-fn items(value: &Value) -> Result<Vec<Value>, Error> {
-    match known(value)?.as_str() {
-        Some(text) => Ok(text.chars().map(Value::from).collect()),
-        None => Ok(value.try_iter()?.collect()),
-    }
 }
 
 /// `permutations(length=all)`: all orders of that many items.
@@ -52,7 +45,7 @@ fn choices(
         }
         rows = longer;
     }
-    let row = |row: Vec<usize>| row.into_iter().filter_map(|at| items.get(at).cloned()).collect::<Value>();
+    let row = |row: Vec<usize>| tuple(row.into_iter().filter_map(|at| items.get(at).cloned()).collect());
     Ok(rows.into_iter().map(row).collect())
 }
 
@@ -68,7 +61,7 @@ fn zip_longest(
     let lists: Vec<Vec<Value>> = std::iter::once(value).chain(others.iter()).map(items).collect::<Result<_, _>>()?;
     let longest = lists.iter().map(Vec::len).max().unwrap_or_default();
     state.consume_fuel(u64::try_from(longest.saturating_mul(lists.len())).unwrap_or(u64::MAX))?;
-    let row = |at| lists.iter().map(|list| list.get(at).cloned().unwrap_or_else(|| fill.clone())).collect::<Value>();
+    let row = |at| tuple(lists.iter().map(|list| list.get(at).cloned().unwrap_or_else(|| fill.clone())).collect());
     Ok((0..longest).map(row).collect())
 }
 
@@ -81,7 +74,7 @@ fn rekey_on_member(value: &Value, member: &str, duplicates: Option<&str>, option
         "overwrite" => true,
         _ => return Err(wrong("rekey_on_member: duplicates must be error or overwrite")),
     };
-    let items: Vec<Value> = match known(value)?.kind() {
+    let items: Vec<Value> = match value.kind() {
         ValueKind::Map => value.try_iter()?.map(|key| value.get_item(&key)).collect::<Result<_, _>>()?,
         ValueKind::Seq | ValueKind::Iterable => value.try_iter()?.collect(),
         kind => return Err(wrong(format!("rekey_on_member takes a list or a mapping, not {kind}"))),

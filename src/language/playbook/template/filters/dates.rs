@@ -18,7 +18,6 @@ use crate::inventory::scalar;
 pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("to_datetime", to_datetime);
     env.add_filter("strftime", strftime);
-    env.add_filter("_minus", minus);
     env.add_function("now", now);
 }
 
@@ -136,23 +135,15 @@ fn to_datetime(value: &Value, format: Option<&str>, options: Kwargs) -> Result<V
     moment.map(Value::from_object).ok_or_else(|| wrong(format!("to_datetime: `{text}` is out of range")))
 }
 
-/// `a - b` of two moments, or of a moment and a distance. Numbers may stand there too.
-fn minus(a: &Value, b: &Value) -> Result<Value, Error> {
-    if let Some(from) = a.downcast_object_ref::<Moment>() {
-        if let Some(to) = b.downcast_object_ref::<Moment>() {
-            return Ok(Value::from_object(Distance(from.since(to))));
+impl Moment {
+    /// Returns the distance from another moment, or the moment that is a distance later or earlier.
+    fn with(&self, other: &Value, adds: bool) -> Option<Value> {
+        if let Some(other) = other.downcast_object_ref::<Self>().filter(|_| !adds) {
+            return Some(Value::from_object(Distance(self.since(other))));
         }
-        if let Some(Distance(by)) = b.downcast_object_ref::<Distance>() {
-            let moment = from.0.checked_sub(*by).map_err(|error| wrong(error.to_string()))?;
-            return Ok(Value::from_object(Moment(moment, from.1)));
-        }
-    }
-    if let (Some(a), Some(b)) = (a.as_i64(), b.as_i64()) {
-        return a.checked_sub(b).map(Value::from).ok_or_else(|| wrong("the difference is too large"));
-    }
-    match (f64::try_from(a.clone()), f64::try_from(b.clone())) {
-        (Ok(a), Ok(b)) => Ok(Value::from(a - b)),
-        _ => Err(wrong(format!("{} and {} cannot be subtracted", a.kind(), b.kind()))),
+        let Distance(by) = other.downcast_object_ref()?;
+        let time = if adds { self.0.checked_add(*by) } else { self.0.checked_sub(*by) };
+        Some(Value::from_object(Self(time.ok()?, self.1)))
     }
 }
 
@@ -180,6 +171,9 @@ impl Object for Moment {
     }
 
     fn call_method(self: &Arc<Self>, _: &mut State<'_, '_>, method: &str, args: &[Value]) -> Result<Value, Error> {
+        if let ("__add__" | "__sub__", [other]) = (method, args) {
+            return self.with(other, method == "__add__").ok_or_else(|| wrong("expected a time or a distance"));
+        }
         if method == "strftime" {
             let (format,): (&str,) = from_args(args)?;
             return written(&self.0, format).map(Value::from);
@@ -241,6 +235,10 @@ impl Object for Distance {
             "microseconds" => micros,
             _ => return None,
         }))
+    }
+
+    fn custom_cmp(self: &Arc<Self>, other: &DynObject) -> Option<Ordering> {
+        Some(self.0.cmp(&other.downcast_ref::<Self>()?.0))
     }
 
     fn call_method(self: &Arc<Self>, _: &mut State<'_, '_>, method: &str, args: &[Value]) -> Result<Value, Error> {

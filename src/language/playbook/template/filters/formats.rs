@@ -7,17 +7,16 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE};
 use md5::Md5;
 use minijinja::value::{Kwargs, Value};
 use minijinja::{Environment, Error, ErrorKind};
-use serde::Serialize;
 use serde_json::Value as Json;
-use serde_json::ser::{Formatter, PrettyFormatter, Serializer};
 use sha1::Sha1;
 use sha2::{Digest, Sha224, Sha256, Sha384, Sha512};
 
 use crate::inventory::{Problem, Source, from_yaml_quietly};
 
 use super::super::data::{Times, from_json, from_node, sorted, to_json_with};
+use super::super::python::text::float;
 use super::text::text;
-use super::{known, wrong};
+use super::wrong;
 
 pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("from_json", |value: &Value| {
@@ -27,7 +26,7 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("from_yaml", |value: &Value| from_yaml(value, false));
     env.add_filter("from_yaml_all", |value: &Value| from_yaml(value, true));
     env.add_filter("to_json", to_json_text);
-    env.add_filter("tojson", to_json_text);
+    env.add_filter("tojson", tojson);
     env.add_filter("to_nice_json", to_nice_json);
     env.add_filter("b64encode", b64encode);
     env.add_filter("b64decode", b64decode);
@@ -44,7 +43,7 @@ fn from_yaml(value: &Value, all: bool) -> Result<Value, Error> {
     if all && value.is_none() {
         return Ok(Value::from(Vec::<Value>::new()));
     }
-    let Some(text) = known(value)?.as_str() else { return Ok(value.clone()) };
+    let Some(text) = value.as_str() else { return Ok(value.clone()) };
     let source = Source::new("<text>", text);
     let fault = |problem: Problem| {
         let (line, col) = problem.place.line_col();
@@ -143,7 +142,7 @@ fn to_json_text(value: &Value, options: Kwargs) -> Result<String, Error> {
     let indent = options.get::<Option<usize>>("indent")?;
     let ascii = options.get::<Option<bool>>("ensure_ascii")?.unwrap_or(true);
     options.assert_all_used()?;
-    if is_compact { Ok(escaped(json.to_string(), ascii)) } else { written(&json, indent, ascii) }
+    if is_compact { Ok(escaped(json.to_string(), ascii)) } else { Ok(written(&json, indent, ascii)) }
 }
 
 /// `to_nice_json(indent=4, sort_keys=true)`.
@@ -153,7 +152,7 @@ fn to_nice_json(value: &Value, options: Kwargs) -> Result<String, Error> {
     let ascii = options.get::<Option<bool>>("ensure_ascii")?.unwrap_or(true);
     options.get::<Option<Value>>("separators")?;
     options.assert_all_used()?;
-    written(&json, Some(indent), ascii)
+    Ok(written(&json, Some(indent), ascii))
 }
 
 /// Returns a value as data, with its keys sorted if `sort_keys` says so.
@@ -162,28 +161,48 @@ fn prepared(value: &Value, options: &Kwargs, sorts: bool) -> Result<Json, Error>
     for name in ["vault_to_text", "preprocess_unsafe"] {
         options.get::<Option<Value>>(name)?;
     }
-    let json = to_json_with(known(value)?, Times::Iso)?;
+    let json = to_json_with(value, Times::Iso)?;
     Ok(if options.get::<Option<bool>>("sort_keys")?.unwrap_or(sorts) { sorted(json) } else { json })
 }
 
 /// Returns a value as JSON on one line, as Python writes it; with `ascii`, all other characters are escaped.
 #[doc(hidden)]
 pub fn json_text(json: &Json, ascii: bool) -> String {
-    written(json, None, ascii).unwrap_or_else(|_| json.to_string())
+    written(json, None, ascii)
 }
 
-fn written(json: &Json, indent: Option<usize>, ascii: bool) -> Result<String, Error> {
-    let mut bytes = Vec::new();
-    let spaces = " ".repeat(indent.unwrap_or_default().min(32));
-    let done = match indent {
-        Some(_) => {
-            json.serialize(&mut Serializer::with_formatter(&mut bytes, PrettyFormatter::with_indent(spaces.as_bytes())))
+/// `tojson(indent=none)`: Jinja's own, which sorts the keys, and can stand in HTML.
+fn tojson(value: &Value, indent: Option<usize>) -> Result<Value, Error> {
+    let text = written(&sorted(to_json_with(value, Times::Iso)?), indent, true);
+    let escape = |text: String, sign: char| text.replace(sign, &format!("\\u{:04x}", u32::from(sign)));
+    Ok(Value::from_safe_string("<>&'".chars().fold(text, escape)))
+}
+
+fn written(json: &Json, indent: Option<usize>, ascii: bool) -> String {
+    let mut made = String::new();
+    write_json(json, indent.map(|indent| indent.min(32)), 0, &mut made);
+    escaped(made, ascii)
+}
+
+/// Writes a value as Python does, which differs from serde_json in its spaces and in its numbers.
+fn write_json(json: &Json, indent: Option<usize>, depth: usize, made: &mut String) {
+    let (open, close, parts): (_, _, Vec<(Option<&String>, &Json)>) = match json {
+        Json::Array(items) if !items.is_empty() => ('[', ']', items.iter().map(|item| (None, item)).collect()),
+        Json::Object(entries) if !entries.is_empty() => {
+            ('{', '}', entries.iter().map(|(key, item)| (Some(key), item)).collect())
         }
-        None => json.serialize(&mut Serializer::with_formatter(&mut bytes, Spaced)),
+        _ => return made.push_str(&json.as_f64().filter(|_| json.is_f64()).map_or_else(|| json.to_string(), float)),
     };
-    let text =
-        done.ok().and_then(|()| String::from_utf8(bytes).ok()).ok_or_else(|| wrong("not to be written as JSON"))?;
-    Ok(escaped(text, ascii))
+    let line = |depth: usize| indent.map(|indent| format!("\n{}", " ".repeat(indent * depth)));
+    made.push(open);
+    for (at, (key, item)) in parts.into_iter().enumerate() {
+        made.push_str(if at > 0 { "," } else { "" });
+        made.push_str(line(depth + 1).as_deref().unwrap_or(if at > 0 { " " } else { "" }));
+        made.extend(key.map(|key| format!("{}: ", Json::from(key.as_str()))));
+        write_json(item, indent, depth + 1, made);
+    }
+    made.extend(line(depth));
+    made.push(close);
 }
 
 /// Returns JSON with only ASCII characters, if that is wanted.
@@ -203,21 +222,4 @@ fn escaped(text: String, ascii: bool) -> String {
         }
     }
     made
-}
-
-/// A formatter that writes JSON on one line with spaces: `{"a": 1, "b": [2, 3]}`.
-struct Spaced;
-
-impl Formatter for Spaced {
-    fn begin_array_value<W: ?Sized + std::io::Write>(&mut self, writer: &mut W, first: bool) -> std::io::Result<()> {
-        if first { Ok(()) } else { writer.write_all(b", ") }
-    }
-
-    fn begin_object_key<W: ?Sized + std::io::Write>(&mut self, writer: &mut W, first: bool) -> std::io::Result<()> {
-        if first { Ok(()) } else { writer.write_all(b", ") }
-    }
-
-    fn begin_object_value<W: ?Sized + std::io::Write>(&mut self, writer: &mut W) -> std::io::Result<()> {
-        writer.write_all(b": ")
-    }
 }

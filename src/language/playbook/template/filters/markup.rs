@@ -4,20 +4,25 @@ use minijinja::value::{Kwargs, Rest, Value, ValueKind, from_args};
 use minijinja::{Environment, Error};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
+use super::super::python::items;
+use super::super::python::text::{escaped, quoted};
 use super::text::text;
-use super::{known, wrong};
+use super::wrong;
 
 pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("filesizeformat", |value: &Value, binary: Option<bool>| {
-        let size = f64::try_from(known(value)?.clone())
+        let size = f64::try_from(value.clone())
             .or_else(|_| text(value)?.trim().parse().map_err(|_| wrong("filesizeformat takes a number")))?;
         Ok::<_, Error>(minijinja_contrib::filters::filesizeformat(size, binary))
     });
     env.add_filter("striptags", |value: &Value| Ok::<_, Error>(minijinja_contrib::filters::striptags(text(value)?)));
-    for name in ["escape", "e", "forceescape"] {
-        env.add_filter(name, |value: &Value| Ok::<_, Error>(escaped(&text(value)?)));
+    for (name, is_forced) in [("escape", false), ("e", false), ("forceescape", true)] {
+        env.add_filter(name, move |value: &Value| match value.is_safe() && !is_forced {
+            true => Ok(value.clone()),
+            false => text(value).map(|text| Value::from_safe_string(escaped(&text))),
+        });
     }
-    env.add_filter("pprint", |value: &Value| Ok::<_, Error>(format!("{:?}", known(value)?)));
+    env.add_filter("pprint", |value: &Value| quoted(&by_keys(value, 0)));
     env.add_filter("urlencode", urlencode);
     env.add_filter("truncate", truncate);
     env.add_filter("wordwrap", wordwrap);
@@ -29,10 +34,25 @@ pub(super) fn add(env: &mut Environment<'static>) {
     });
 }
 
+/// Returns a value with the entries of all mappings sorted, as `pprint` writes them.
+fn by_keys(value: &Value, depth: usize) -> Value {
+    match value.kind() {
+        ValueKind::Map if depth < 100 => {
+            let mut all = items::entries(value).unwrap_or_default();
+            all.sort_by(|one, other| one.0.cmp(&other.0));
+            Value::from_pairs(all.into_iter().map(|(key, item)| (key, by_keys(&item, depth + 1))))
+        }
+        ValueKind::Seq if depth < 100 => {
+            items::like(value, value.try_iter().into_iter().flatten().map(|item| by_keys(&item, depth + 1)).collect())
+        }
+        _ => value.clone(),
+    }
+}
+
 /// `urlencode`: a text for the path of a URL, or a mapping or pairs for its query.
 fn urlencode(value: &Value) -> Result<String, Error> {
     const PATH: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_').remove(b'~');
-    if !matches!(known(value)?.kind(), ValueKind::Map | ValueKind::Seq) {
+    if !matches!(value.kind(), ValueKind::Map | ValueKind::Seq) {
         return Ok(utf8_percent_encode(&text(value)?, PATH).to_string());
     }
     let mut pairs = Vec::new();
@@ -48,22 +68,6 @@ fn urlencode(value: &Value) -> Result<String, Error> {
         pairs.push(format!("{}={}", encoded(&key), encoded(&item)));
     }
     Ok(pairs.join("&"))
-}
-
-/// Escapes a text for HTML and XML.
-fn escaped(text: &str) -> String {
-    let mut made = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c {
-            '&' => made.push_str("&amp;"),
-            '<' => made.push_str("&lt;"),
-            '>' => made.push_str("&gt;"),
-            '"' => made.push_str("&#34;"),
-            '\'' => made.push_str("&#39;"),
-            c => made.push(c),
-        }
-    }
-    made
 }
 
 /// `truncate(length=255, killwords=false, end='...', leeway=5)`: cuts a long text at a word.
@@ -174,7 +178,7 @@ fn chunks(line: &str, hyphens: bool) -> Vec<String> {
 
 /// `xmlattr(autospace=true)`: a mapping as attributes of an XML element, without those that are null.
 fn xmlattr(value: &Value, autospace: Option<bool>) -> Result<String, Error> {
-    if known(value)?.kind() != ValueKind::Map {
+    if value.kind() != ValueKind::Map {
         return Err(wrong("xmlattr takes a mapping"));
     }
     let mut made = Vec::new();

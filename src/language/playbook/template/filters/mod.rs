@@ -11,6 +11,7 @@ mod numbers;
 pub(super) mod paths;
 mod queries;
 pub(super) mod regexes;
+pub(super) mod sequences;
 mod text;
 
 #[doc(hidden)]
@@ -18,16 +19,17 @@ pub use formats::json_text;
 use minijinja::value::{Kwargs, Rest, Value};
 use minijinja::{Environment, Error, ErrorKind};
 
-use super::rendering;
+use super::failure::wrong;
+use super::marker::{is_marker, is_undefined};
 
 /// Adds all filters to the engine.
 pub(super) fn add(env: &mut Environment<'static>) {
-    env.add_filter("_link", link);
     env.add_filter("default", default);
     env.add_filter("d", default);
     env.add_filter("mandatory", mandatory);
     env.add_filter("ternary", ternary);
     numbers::add(env);
+    sequences::add(env);
     text::add(env);
     paths::add(env);
     regexes::add(env);
@@ -41,29 +43,16 @@ pub(super) fn add(env: &mut Environment<'static>) {
     queries::add(env);
 }
 
-/// Creates an error for wrong input to a filter.
-fn wrong(what: impl Into<std::borrow::Cow<'static, str>>) -> Error {
-    Error::new(ErrorKind::InvalidOperation, what)
-}
-
-/// Returns a value unless it is undefined.
-fn known(value: &Value) -> Result<&Value, Error> {
-    if value.is_undefined() { Err(Error::from(ErrorKind::UndefinedError)) } else { Ok(value) }
-}
-
-/// One step of a chain before `default` or `is defined`; undefined if any part is.
-fn link(value: &Value, key: &Value) -> Result<Value, Error> {
-    if value.is_undefined() || key.is_undefined() {
-        return Ok(Value::UNDEFINED);
-    }
-    rendering::guarded(|| value.get_item(key))
+/// Whether an option is given, and true.
+fn is_on(option: Option<Value>) -> bool {
+    option.is_some_and(|option| option.is_true())
 }
 
 /// `default(value='', boolean=false)`: with `boolean`, it also replaces values that are empty, null or false.
 fn default(value: &Value, args: Rest<Value>, options: Kwargs) -> Result<Value, Error> {
     let [other, boolean] = given(&args, &options, ["default_value", "boolean"])?;
     let (other, boolean) = (other.unwrap_or_else(|| Value::from("")), boolean.is_some_and(|b| b.is_true()));
-    let missing = value.is_undefined() || (boolean && !value.is_true());
+    let missing = is_undefined(value) || (boolean && !is_marker(value) && !value.is_true());
     Ok(if missing { other } else { value.clone() })
 }
 
@@ -84,9 +73,9 @@ fn given<const N: usize>(args: &[Value], options: &Kwargs, names: [&str; N]) -> 
 fn mandatory(value: &Value, message: Option<String>, options: Kwargs) -> Result<Value, Error> {
     let message = message.map_or_else(|| options.get::<Option<String>>("msg"), |message| Ok(Some(message)))?;
     options.assert_all_used()?;
-    match message {
-        Some(message) if value.is_undefined() => Err(wrong(message)),
-        _ => known(value).cloned(),
+    match is_undefined(value) {
+        true => Err(wrong(message.unwrap_or_else(|| "a mandatory value is not defined".to_owned()))),
+        false => Ok(value.clone()),
     }
 }
 
@@ -98,8 +87,9 @@ fn ternary(value: &Value, yes: Value, no: Value, null: Option<Value>, options: K
     };
     options.assert_all_used()?;
     match null {
-        Some(null) if known(value)?.is_none() => Ok(null),
-        _ if known(value)?.is_true() => Ok(yes),
+        _ if is_marker(value) => Ok(value.clone()),
+        Some(null) if value.is_none() => Ok(null),
+        _ if value.is_true() => Ok(yes),
         _ => Ok(no),
     }
 }

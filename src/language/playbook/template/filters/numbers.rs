@@ -4,7 +4,8 @@ use minijinja::value::{Kwargs, Rest, Value, ValueKind};
 use minijinja::{Environment, Error};
 
 use super::super::chance::Chance;
-use super::{given, known, wrong};
+use super::super::python::arithmetic::{Number, negative, whole};
+use super::{given, wrong};
 use crate::inventory::truth;
 
 pub(super) fn add(env: &mut Environment<'static>) {
@@ -14,6 +15,12 @@ pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("human_readable", human_readable);
     env.add_filter("human_to_bytes", human_to_bytes);
     env.add_filter("random", random);
+    env.add_filter("abs", |value: &Value| match Number::of(value) {
+        Some(Number::Float(number)) => Ok(Value::from(number.abs())),
+        Some(Number::Whole(number)) if number >= 0 => Ok(whole(number)),
+        _ => negative(value),
+    });
+    env.add_filter("round", round);
     env.add_filter("log", log);
     env.add_filter("root", root);
     env.add_filter("pow", |value: &Value, power: f64| Ok::<_, Error>(as_float(value, "pow")?.powf(power)));
@@ -21,7 +28,7 @@ pub(super) fn add(env: &mut Environment<'static>) {
 
 /// `bool`: null is false, and so is text that is not a known word, as in ansible-core 2.19, which warns about it.
 fn boolean(value: &Value) -> Result<bool, Error> {
-    Ok(match known(value)?.kind() {
+    Ok(match value.kind() {
         ValueKind::Bool => value.is_true(),
         ValueKind::String => value.as_str().and_then(truth).unwrap_or(false),
         ValueKind::Number => *value == Value::from(1),
@@ -37,7 +44,7 @@ fn int(value: &Value, args: Rest<Value>, options: Kwargs) -> Result<Value, Error
     if !(2..=36).contains(&base) {
         return Err(wrong("int: the base must be from 2 to 36"));
     }
-    let whole = match known(value)?.kind() {
+    let whole = match value.kind() {
         ValueKind::Bool => Some(i128::from(value.is_true())),
         ValueKind::Number if value.is_integer() => i128::try_from(value.clone()).ok(),
         ValueKind::Number => f64::try_from(value.clone()).ok().and_then(truncated),
@@ -80,7 +87,7 @@ fn truncated(float: f64) -> Option<i128> {
 fn float(value: &Value, args: Rest<Value>, options: Kwargs) -> Result<Value, Error> {
     let [default] = given(&args, &options, ["default"])?;
     let default = default.unwrap_or_else(|| Value::from(0.0));
-    let number = match known(value)?.kind() {
+    let number = match value.kind() {
         ValueKind::Bool => Some(if value.is_true() { 1.0 } else { 0.0 }),
         ValueKind::Number => f64::try_from(value.clone()).ok(),
         ValueKind::String => value.as_str().unwrap_or_default().trim().parse().ok(),
@@ -98,7 +105,7 @@ fn human_readable(value: &Value, bits: Option<bool>, unit: Option<String>, optio
     let unit = unit.map_or_else(|| options.get::<Option<String>>("unit"), |unit| Ok(Some(unit)))?;
     let unit = unit.map(|unit| unit.to_ascii_uppercase());
     options.assert_all_used()?;
-    let size = f64::try_from(known(value)?.clone()).map_err(|_| wrong("human_readable takes a number"))?;
+    let size = as_float(value, "human_readable")?;
     let letter = if bits { "b" } else { "B" };
     for (name, power) in UNITS {
         let factor = 2_f64.powi(i32::try_from(power).unwrap_or_default());
@@ -120,7 +127,7 @@ fn human_to_bytes(
     let default_unit = default_unit.map_or_else(|| options.get::<Option<String>>("default_unit"), |u| Ok(Some(u)))?;
     let bits = bits.map_or_else(|| options.get::<Option<bool>>("isbits"), |bits| Ok(Some(bits)))?.unwrap_or(false);
     options.assert_all_used()?;
-    let text = known(value)?.to_string();
+    let text = value.to_string();
     let text = text.trim();
     let at = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
     let (digits, unit) = text.split_at(at);
@@ -154,7 +161,7 @@ pub(super) fn chance(seed: Option<&Value>) -> Result<Chance, Error> {
 
 /// Returns the option `seed`. A variable that is not defined must not become a random choice.
 pub(super) fn seed(options: &Kwargs) -> Result<Option<Value>, Error> {
-    if options.has("seed") { known(&options.get::<Value>("seed")?).cloned().map(Some) } else { Ok(None) }
+    if options.has("seed") { options.get::<Value>("seed").map(Some) } else { Ok(None) }
 }
 
 /// `random(start=0, step=1, seed=none)`: an item of a list, or a number below the given one.
@@ -172,7 +179,7 @@ fn random(
     let seed = seed.map_or_else(|| self::seed(&options), |seed| Ok(Some(seed)))?;
     options.assert_all_used()?;
     let mut chance = chance(seed.filter(|seed| !seed.is_none()).as_ref())?;
-    if known(value)?.kind() == ValueKind::Number {
+    if value.kind() == ValueKind::Number {
         let end = u64::try_from(value.clone()).map_err(|_| wrong("random takes a whole number of 0 or more"))?;
         let (start, step) = (start.unwrap_or(0), step.unwrap_or(1).max(1));
         return match end.saturating_sub(start).div_ceil(step) {
@@ -195,7 +202,24 @@ fn random(
 }
 
 fn as_float(value: &Value, name: &str) -> Result<f64, Error> {
-    f64::try_from(known(value)?.clone()).map_err(|_| wrong(format!("{name} takes a number")))
+    Number::of(value).map(Number::float).ok_or_else(|| wrong(format!("{name} takes a number")))
+}
+
+/// `round(precision=0, method='common')`. As in Python, a half goes to the even side, and a whole number stays one.
+fn round(value: &Value, precision: Option<i8>, method: Option<&str>) -> Result<Value, Error> {
+    let (number, precision) = (as_float(value, "round")?, precision.unwrap_or(0));
+    let factor = 10_f64.powi(precision.into());
+    let to_tens =
+        || (number / 10_f64.powi(-i32::from(precision))).round_ties_even() * 10_f64.powi(-i32::from(precision));
+    Ok(match (method.unwrap_or("common"), Number::of(value), usize::try_from(precision)) {
+        ("ceil", ..) => Value::from((number * factor).ceil() / factor + 0.0),
+        ("floor", ..) => Value::from((number * factor).floor() / factor),
+        ("common", Some(Number::Whole(number)), Ok(_)) => whole(number),
+        ("common", Some(Number::Whole(_)), Err(_)) => whole(to_tens() as i128),
+        ("common", _, Ok(digits)) => Value::from(format!("{number:.digits$}").parse().unwrap_or(number)),
+        ("common", ..) => Value::from(to_tens()),
+        _ => return Err(wrong("round: the method must be common, ceil or floor")),
+    })
 }
 
 /// `log(base=e)`.

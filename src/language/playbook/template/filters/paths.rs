@@ -5,7 +5,7 @@ use minijinja::{Environment, Error};
 
 use super::super::data::map;
 use super::text::text;
-use super::{known, wrong};
+use super::wrong;
 
 pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("basename", |path: &Value| {
@@ -64,7 +64,7 @@ fn splitext(path: &str) -> Vec<String> {
 
 /// Joins the parts of a path; an absolute part discards everything before it.
 fn path_join(parts: &Value) -> Result<String, Error> {
-    if known(parts)?.kind() == ValueKind::String {
+    if parts.kind() == ValueKind::String {
         return text(parts);
     }
     let mut path = String::new();
@@ -167,7 +167,7 @@ fn real(path: &str) -> String {
 
 /// Returns the longest path that all paths begin with.
 fn common(paths: &Value) -> Result<String, Error> {
-    let paths: Vec<String> = known(paths)?.try_iter()?.map(|path| text(&path)).collect::<Result<_, _>>()?;
+    let paths: Vec<String> = paths.try_iter()?.map(|path| text(&path)).collect::<Result<_, _>>()?;
     let absolute = paths.iter().filter(|path| path.starts_with('/')).count();
     if paths.is_empty() || (absolute != 0 && absolute != paths.len()) {
         return Err(wrong("commonpath takes paths that are all absolute or all relative"));

@@ -92,7 +92,7 @@ fn regex_findall(value: &Value, pattern: &str, options: Kwargs) -> Result<Vec<Va
         Ok(match captures.len() {
             1 => part(&captures, 0),
             2 => part(&captures, 1),
-            size => (1..size).map(|index| part(&captures, index)).collect(),
+            size => super::super::python::items::tuple((1..size).map(|index| part(&captures, index)).collect()),
         })
     });
     found.collect()

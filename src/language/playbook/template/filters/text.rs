@@ -1,19 +1,48 @@
 //! Filters on text.
 
-use minijinja::value::{Kwargs, Value, ValueKind};
+use minijinja::value::{Kwargs, Rest, Value, ValueKind};
 use minijinja::{Environment, Error, State};
 
+use super::super::marker::is_marker;
 use super::super::methods::{self, padded};
-use super::{known, wrong};
+use super::super::python::{self, arithmetic};
+use super::wrong;
 
 pub(super) fn add(env: &mut Environment<'static>) {
-    env.add_filter("quote", |value: &Value| Ok::<_, Error>(quoted(&text(value)?)));
+    env.add_filter("quote", |value: &Value| {
+        Ok::<_, Error>(quoted(&if value.is_none() { String::new() } else { text(value)? }))
+    });
     env.add_filter("type_debug", type_debug);
     env.add_filter("split", split);
     env.add_filter("indent", indent);
     env.add_filter("comment", comment);
-    env.add_filter("wordcount", |value: &Value| Ok::<_, Error>(text(value)?.split_whitespace().count()));
-    env.add_filter("_percent", percent);
+    env.add_filter("wordcount", |value: &Value| {
+        Ok::<_, Error>(
+            text(value)?.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty()).count(),
+        )
+    });
+    env.add_filter(
+        "string",
+        |value: &Value| if value.as_str().is_some() { Ok(value.clone()) } else { text(value).map(Value::from) },
+    );
+    env.add_filter("safe", |value: &Value| text(value).map(Value::from_safe_string));
+    env.add_filter("lower", |value: &Value| text(value).map(|text| text.to_lowercase()));
+    env.add_filter("upper", |value: &Value| text(value).map(|text| text.to_uppercase()));
+    env.add_filter("capitalize", |value: &Value| text(value).map(|text| capitalized(&text)));
+    env.add_filter("title", |value: &Value| {
+        text(value).map(|text| {
+            text.split_inclusive(|c: char| c.is_whitespace() || "-({[<".contains(c))
+                .map(capitalized)
+                .collect::<String>()
+        })
+    });
+    env.add_filter("trim", |value: &Value, signs: Option<&str>| {
+        text(value).map(|text| {
+            text.trim_matches(|c: char| signs.map_or(c.is_whitespace(), |signs| signs.contains(c))).to_owned()
+        })
+    });
+    env.add_filter("replace", replace);
+    env.add_filter("format", format);
     env.add_filter("center", |value: &Value, width: Option<usize>, options: Kwargs| {
         let width = width.or(options.get::<Option<usize>>("width")?).unwrap_or(80);
         options.assert_all_used()?;
@@ -24,16 +53,35 @@ pub(super) fn add(env: &mut Environment<'static>) {
     });
 }
 
-/// Returns the text of a value, as `{{ }}` would print it.
+/// Returns the text of a value, as Python's `str` gives it.
 pub(super) fn text(value: &Value) -> Result<String, Error> {
-    let value = known(value)?;
-    Ok(value.as_str().map_or_else(|| if value.is_none() { String::new() } else { value.to_string() }, str::to_owned))
+    python::text::text(value).map(String::from)
+}
+
+fn capitalized(text: &str) -> String {
+    let mut signs = text.chars();
+    signs.next().into_iter().flat_map(char::to_uppercase).collect::<String>() + &signs.as_str().to_lowercase()
+}
+
+/// `replace(old, new, count=none)`.
+fn replace(
+    state: &State<'_, '_>,
+    value: &Value,
+    old: &Value,
+    new: &Value,
+    count: Option<i64>,
+) -> Result<String, Error> {
+    let (text, old, new) = (text(value)?, text(old)?, text(new)?);
+    let count = count.and_then(|count| usize::try_from(count).ok()).unwrap_or(usize::MAX);
+    charge(state, text.matches(&old).take(count).count().saturating_mul(new.len()))?;
+    Ok(text.replacen(&old, &new, count))
 }
 
 /// `type_debug`: Python's name for the type of a value, as Ansible prints it.
 fn type_debug(value: &Value) -> Result<&'static str, Error> {
-    let value = known(value)?;
     Ok(match value.kind() {
+        _ if is_marker(value) => "UndefinedMarker",
+        _ if value.is_tuple() => "tuple",
         ValueKind::None => "NoneType",
         ValueKind::Bool => "bool",
         ValueKind::Number if value.is_integer() => "int",
@@ -115,7 +163,7 @@ fn comment(value: &Value, style: Option<&str>, options: Kwargs) -> Result<String
     let decoration = part("decoration", decoration)?;
     let (prefix, postfix) = (part("prefix", decoration.trim_end())?, part("postfix", decoration.trim_end())?);
     let (before, behind) = (count("prefix_count")?, count("postfix_count")?);
-    options.assert_all_used()?;
+    // Ansible ignores other arguments.
     if newline.is_empty() {
         return Err(wrong("comment: newline is empty"));
     }
@@ -134,12 +182,9 @@ fn comment(value: &Value, style: Option<&str>, options: Kwargs) -> Result<String
     Ok(format!("{first}{above}{lines}{below}{last}"))
 }
 
-/// `'%s' % x`: the right side is one value, several in round brackets, or a mapping.
-fn percent(state: &mut State<'_, '_>, format: &Value, values: &Value) -> Result<Value, Error> {
-    if known(format)?.as_str().is_none() {
-        return Err(wrong("`%` with a number on its left takes one number"));
-    }
-    let values: Vec<Value> = if values.is_tuple() { values.try_iter()?.collect() } else { vec![values.clone()] };
-    let arguments: Vec<Value> = std::iter::once(format.clone()).chain(values).collect();
-    state.apply_filter("format", &arguments)
+/// `format(…)`: the same as `%`.
+fn format(state: &mut State<'_, '_>, value: &Value, plain: Rest<Value>, named: Kwargs) -> Result<Value, Error> {
+    let named = python::items::entries(&Value::from(named))?;
+    let values = if named.is_empty() { plain.0 } else { vec![Value::from_pairs(named)] };
+    arithmetic::formatted(state, &Value::from(text(value)?), values)
 }

@@ -92,16 +92,14 @@ impl Around for Frame<'_> {
         let place = Place::new(&Source::new(path, text.clone()), 0, text.len());
         let text = Layout::with_options(header, &text);
         let (layout, body) = Layout::from_header(&text)?;
-        let mut env = self.env.clone();
-        layout.apply(&mut env);
         let scope = WithOwn { scope: self.scope, about, own };
         let beside = path.parent().map(|folder| Beside::First(folder.to_path_buf()));
         self.open.borrow_mut().push(label);
-        let frame = self.within(&env, &scope).beside(beside).laid_out(&layout);
+        let frame = self.within(&scope).beside(beside).laid_out(&layout);
         let filled = frame.filled(&layout.usual(body), &place, false);
         self.renderings.set(frame.renderings.get());
         self.open.borrow_mut().pop();
-        let value = filled.map_err(Trouble::Failed)?.into_value();
+        let value = filled.map_err(Trouble::Failed)?;
         let data = frame.using(|| to_json(&value)).map_err(Trouble::Failed)?;
         data.map_err(|error| format!("{}: {}", path.display(), error.detail().unwrap_or("not data")).into())
     }

@@ -9,12 +9,18 @@ use std::collections::BTreeSet;
 use minijinja::value::Value;
 use serde_json::{Map, Value as Json};
 
-use super::super::data::{Omit, from_json, is_omit, to_json};
+use super::super::data::{from_json, to_json};
 use super::super::failure::{Failure, Sort};
-use super::super::fault::{Circumstances, Spot, undefined};
+use super::super::fault::{place_in, refused, with_use};
+use super::super::omit::{Omit, is_omit};
 use super::super::reading::Reading;
-use super::{Frame, Named};
+use super::super::syntax::tokens::is_one_expression;
+use super::Frame;
 use crate::ansible::{Ansible, Template, Trouble};
+use crate::inventory::{Place, Problem};
+
+/// Why variables could not be rendered, by their names.
+type Unrendered = Vec<(String, Failure)>;
 
 impl Frame<'_> {
     /// Renders a template, or evaluates an expression, after the engine has failed with it.
@@ -23,9 +29,9 @@ impl Frame<'_> {
     /// The engine's own failure if there is no ansible-core, or if Ansible can't render it either.
     pub(super) fn handed_over(
         &self,
-        text: &str,
         reading: &Reading,
-        spot: Spot<'_>,
+        place: &Place,
+        is_literal: bool,
         failure: Failure,
     ) -> Result<Value, Failure> {
         if failure.sort != Sort::Beyond {
@@ -36,11 +42,11 @@ impl Frame<'_> {
         let (variables, unrendered) = self.needed(reading)?;
         let folders = self.shelves().iter().map(|folder| folder.to_string_lossy().into_owned()).collect();
         let template = Template {
-            text: if reading.is_bare() { Cow::Owned(format!("{{{{ {text} }}}}")) } else { Cow::Borrowed(text) },
-            is_file: !reading.is_bare() && !spot.literal,
-            escape_backslashes: spot.literal,
-            trim_blocks: self.blocks.0,
-            lstrip_blocks: self.blocks.1,
+            text: with_braces(reading),
+            is_file: !reading.manner.is_bare && !is_literal,
+            escape_backslashes: is_literal,
+            trim_blocks: reading.manner.trim_blocks,
+            lstrip_blocks: reading.manner.lstrip_blocks,
             folders,
         };
         match ansible.template(&template, &variables) {
@@ -48,10 +54,13 @@ impl Frame<'_> {
             Ok(None) => Ok(Value::from_object(Omit)),
             Err(Trouble::Undefined(said)) => {
                 let name = said.split_once("' is undefined").and_then(|(before, _)| before.rsplit('\'').next());
-                let first = name.and_then(|name| Some((name, reading.names_used().first_uses.get(name)?)));
+                let first = name.and_then(|name| Some((name, reading.names().first_uses.get(name)?)));
                 let Some((name, first)) = first else { return Err(failure) };
-                let seen = Circumstances { unrendered: &unrendered, ..Circumstances::none(self.scope) };
-                Err(undefined(name, &spot.place(first.clone()), &seen))
+                let place = place_in(&reading.text, place, first);
+                Err(match unrendered.into_iter().find(|(own, _)| own == name) {
+                    Some((_, failure)) => with_use(failure, &place),
+                    None => Failure::new(Sort::Undefined, Problem::new(&place, format!("`{name}` is not defined"))),
+                })
             }
             Err(Trouble::Gone(why)) => Err(failure.wanting(&why)),
             Err(_) => Err(failure),
@@ -61,19 +70,25 @@ impl Frame<'_> {
     /// Returns the values of the variables that a template needs, and why others could not be rendered.
     ///
     /// Files that it includes, and lookups, may use any variable.
-    fn needed(&self, reading: &Reading) -> Result<(Map<String, Json>, Named<Failure>), Failure> {
-        let others = if reading.may_ask { self.scope.names() } else { Vec::new() };
+    fn needed(&self, reading: &Reading) -> Result<(Map<String, Json>, Unrendered), Failure> {
+        let named = &reading.names().first_uses;
+        let names_files = reading.tree.as_ref().is_ok_and(|tree| !tree.files.is_empty());
+        let words = ["lookup", "query", "q", "vars", "include", "import", "extends"];
+        let may_ask = names_files || words.iter().any(|word| named.contains_key(*word));
+        let others = if may_ask { self.scope.names() } else { Vec::new() };
         let others = others.into_iter().filter(|name| name != "hostvars" && name != "vars");
-        let all: BTreeSet<String> = reading.names.iter().cloned().chain(others).collect();
+        let all: BTreeSet<String> = named.keys().cloned().chain(others).collect();
         let (mut variables, mut unrendered) = (self.whereabouts(), Vec::new());
         for name in all {
             // Ansible has its own `vars`.
-            match if name == "vars" { Ok(None) } else { self.whole(&name) } {
-                Ok(Some(value)) if !is_omit(&value) => {
-                    variables.extend(self.using(|| to_json(&value))?.ok().map(|value| (name, value)));
-                }
+            let value = if name == "vars" { Ok(None) } else { self.whole(&name) };
+            let data = |value: Option<Value>| {
+                self.using(|| value.filter(|value| !is_omit(value)).and_then(|value| to_json(&value).ok()))
+            };
+            match value.and_then(data) {
+                Ok(value) => variables.extend(value.map(|value| (name, value))),
                 Err(failure) if failure.sort == Sort::Undefined => unrendered.push((name, failure)),
-                Err(failure) if reading.names.contains(&name) => return Err(failure),
+                Err(failure) if named.contains_key(&name) => return Err(failure),
                 _ => {}
             }
         }
@@ -81,14 +96,21 @@ impl Frame<'_> {
     }
 }
 
-/// Returns what is wrong with a template that the engine refuses, or nothing if Ansible will render it.
-pub(in super::super) fn refusal(text: &str, failure: Failure, ansible: Option<&Ansible>) -> Option<Failure> {
-    let Some(ansible) = ansible.filter(|ansible| failure.sort == Sort::Beyond && ansible.is_there()) else {
-        return Some(failure);
-    };
-    match ansible.can_parse(text) {
-        Ok(true) => None,
-        Ok(false) => Some(failure),
-        Err(why) => Some(failure.wanting(&why)),
+/// Returns a text as a template; an expression gets braces.
+fn with_braces(Reading { text, manner, .. }: &Reading) -> Cow<'_, str> {
+    if manner.is_bare && !is_one_expression(text) {
+        Cow::Owned(format!("{{{{ {text} }}}}"))
+    } else {
+        Cow::Borrowed(text)
+    }
+}
+
+/// Returns what is wrong with a text that the parser refuses, unless Ansible will render it.
+pub(in super::super) fn refusal(reading: &Reading, place: &Place, ansible: &Ansible) -> Option<Failure> {
+    let failure = refused(reading.tree.as_ref().err()?, &reading.text, place);
+    match ansible.is_there().then(|| ansible.can_parse(&with_braces(reading))) {
+        Some(Ok(true)) => None,
+        Some(Err(why)) => Some(failure.wanting(&why)),
+        _ => Some(failure),
     }
 }

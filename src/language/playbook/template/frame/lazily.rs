@@ -2,18 +2,22 @@
 
 use minijinja::value::{Value, ValueKind};
 
+use super::super::arguments::Arguments;
 use super::super::changing::is_data;
 use super::super::data::{from_node, from_plain, key_of};
-use super::super::engine::ENGINE;
 use super::super::failure::{Failure, Sort};
+use super::super::fault::unplaced;
 use super::super::layout::HEADER;
 use super::super::lazy::{self, Slot};
+use super::super::marker::{Marker, is_undefined, note, quietly, watching};
 use super::super::owned::Owned;
+use super::super::python::items;
 use super::super::rendering::{self, Owner, Renderer};
 use super::super::scope::Scope;
-use super::super::tokens::is_template;
+use super::super::syntax::tokens::is_template;
 use super::{Frame, Outcome};
-use crate::inventory::{Node, NodeValue, Place, Problem, Source, Vault};
+use crate::ansible::Kind;
+use crate::inventory::{Node, NodeValue, Place, Problem, Vault};
 
 /// The depth to which the parts of a value are followed; no file and no template nests deeper.
 const DEEPEST: usize = 200;
@@ -52,17 +56,20 @@ impl Frame<'_> {
 
     /// Calls `act`, which may use lazy values, and fails if one of those that it used has failed.
     pub(in super::super) fn using<T>(&self, act: impl FnOnce() -> T) -> Result<T, Failure> {
-        let (result, met) = rendering::with(self, act);
-        met.map_or(Ok(result), Err)
+        rendering::with(self, || watching(act)).map_err(|marker| self.failure(&marker, None))
     }
 
     /// Renders all parts of a value, so that it needs this frame no longer, and can't come to contain itself.
     pub(super) fn settled(&self, value: Value) -> Result<Value, Failure> {
-        if self.is_lazy.get() && !self.using(|| visit(&value, 0))? {
-            let message = "`vars` can't be kept in a part of itself";
-            return Err(Failure::new(Sort::Cycle, Problem::new(&unplaced("vars"), message)));
+        match self.using(|| !self.is_lazy.get() || visit(&value, 0)) {
+            Ok(false) => Err(Failure::new(
+                Sort::Cycle,
+                Problem::new(&unplaced("vars"), "`vars` can't be kept in a part of itself"),
+            )),
+            // Any other failure stays in its part.
+            Err(failure) if failure.sort == Sort::Cycle => Err(failure),
+            _ => Ok(value),
         }
-        Ok(value)
     }
 
     /// Renders a node, and leaves out the items and entries that are undefined.
@@ -99,29 +106,20 @@ impl Frame<'_> {
     /// Returns a variable of another scope, which is rendered with the variables of that scope.
     fn of_other(&self, scope: Option<Box<dyn Scope + '_>>, name: &str) -> Result<Option<Value>, Failure> {
         let Some(scope) = scope.filter(|_| !matches!(name, "omit" | "vars")) else { return Ok(None) };
-        Frame { shared: self.shared, ..Frame::new(&ENGINE, &*scope) }.whole(name)
+        Frame { shared: self.shared, ..Frame::new(&*scope) }.whole(name)
     }
 }
 
 /// Returns a value without the items and entries that are undefined, at every depth.
 fn defined_parts(value: &Value) -> Value {
-    let part = |key: &Value| {
-        let part = rendering::guarded(|| value.get_item(key)).ok().filter(|part| !part.is_undefined())?;
-        Some(defined_parts(&part))
-    };
+    let defined = |part: Value| (!is_undefined(&part)).then(|| defined_parts(&note(part)));
     match value.kind() {
         _ if !is_data(value) => value.clone(),
-        ValueKind::Map => Value::from_pairs(
-            value.try_iter().into_iter().flatten().filter_map(|key| part(&key).map(|part| (key, part))),
-        ),
-        ValueKind::Seq => (0..value.len().unwrap_or_default()).filter_map(|at| part(&Value::from(at))).collect(),
-        _ => value
-            .try_iter()
-            .into_iter()
-            .flatten()
-            .filter(|item| !item.is_undefined())
-            .map(|item| defined_parts(&item))
-            .collect(),
+        ValueKind::Map => {
+            let entries = quietly(|| items::entries(value)).unwrap_or_default();
+            Value::from_pairs(entries.into_iter().filter_map(|(key, part)| Some((key, defined(part)?))))
+        }
+        _ => quietly(|| items::items(value)).unwrap_or_default().into_iter().filter_map(defined).collect(),
     }
 }
 
@@ -139,19 +137,17 @@ fn visit(value: &Value, depth: usize) -> bool {
     })
 }
 
-/// Returns the place of a text that is not a value of any file.
-fn unplaced(text: &str) -> Place {
-    Place::new(&Source::new("<template>", text), 0, text.len())
-}
-
 impl Renderer for Frame<'_> {
     fn part(&self, path: &str, node: &Node) -> Result<Value, Failure> {
         self.opened(path, &node.place, || self.settled(self.node(node)?))
     }
 
-    fn embedded(&self, text: &str) -> Result<Value, Failure> {
-        let place = unplaced(text);
-        self.opened(text, &place, || self.text(text, &place))
+    fn look_up(&self, arguments: Arguments, gives_list: bool, place: &Place) -> Value {
+        self.looked_up(arguments, gives_list, place).unwrap_or_else(Marker::into_value)
+    }
+
+    fn apply(&self, kind: Kind, name: &str, arguments: &Arguments) -> Value {
+        self.applied_by_ansible(kind, name, arguments).unwrap_or_else(Marker::into_value)
     }
 
     fn names_of(&self, owner: &Owner) -> Vec<String> {
@@ -176,10 +172,6 @@ impl Renderer for Frame<'_> {
             }
             Owner::Delegate => self.of_other(self.scope.delegate_scope(), name),
         }
-    }
-
-    fn replace_met(&self, failure: Option<Failure>) -> Option<Failure> {
-        self.met.replace(failure)
     }
 
     fn vault(&self) -> Option<&Vault> {

@@ -36,9 +36,6 @@ pub(super) enum Trouble {
     /// A template or variable that the lookup needs has failed.
     #[error("{0}")]
     Failed(Failure),
-    /// The lookup needs variables, and there are none where it was called.
-    #[error("needs variables")]
-    Beyond,
 }
 
 impl From<String> for Trouble {
@@ -65,56 +62,38 @@ pub(super) trait Around {
     fn folders(&self) -> Vec<PathBuf>;
 
     /// Returns whether this is a check run, which must not change anything.
-    fn is_check(&self) -> Result<bool, Trouble> {
-        Err(Trouble::Beyond)
-    }
+    fn is_check(&self) -> Result<bool, Trouble>;
 
     /// Returns the value of a variable; `None` if it is not defined.
-    fn variable(&self, _name: &str) -> Result<Option<Json>, Trouble> {
-        Err(Trouble::Beyond)
-    }
+    fn variable(&self, name: &str) -> Result<Option<Json>, Trouble>;
 
     /// Returns the name of the task's module.
-    fn module(&self) -> Result<Option<String>, Trouble> {
-        Err(Trouble::Beyond)
-    }
+    fn module(&self) -> Result<Option<String>, Trouble>;
 
     /// Warns about the place of the lookup. The text must not name a value, since it is also shown for a task with `no_log`.
-    fn caution(&self, _text: &str) -> Result<(), Trouble> {
-        Err(Trouble::Beyond)
-    }
+    fn caution(&self, text: &str) -> Result<(), Trouble>;
 
     /// Returns the names of all variables.
-    fn names(&self) -> Result<Vec<String>, Trouble> {
-        Err(Trouble::Beyond)
-    }
+    fn names(&self) -> Result<Vec<String>, Trouble>;
 
     /// Returns the hosts of the inventory that a pattern selects.
-    fn hosts(&self, _pattern: &str) -> Result<Vec<String>, Trouble> {
-        Err(Trouble::Beyond)
-    }
+    fn hosts(&self, pattern: &str) -> Result<Vec<String>, Trouble>;
 
     /// Applies something that only Ansible has.
     fn by_ansible(
         &self,
-        _kind: Kind,
-        _name: &str,
-        _value: &Json,
-        _args: &[Json],
-        _options: &Map<String, Json>,
-    ) -> Result<Json, Trouble> {
-        Err(Trouble::Beyond)
-    }
+        kind: Kind,
+        name: &str,
+        value: &Json,
+        args: &[Json],
+        options: &Map<String, Json>,
+    ) -> Result<Json, Trouble>;
 
     /// Renders a template file with additional variables; `header` holds the options of its first line `#jinja2:`.
-    fn rendered(&self, _about: About<'_>, _header: &str, _own: &Map<String, Json>) -> Result<Json, Trouble> {
-        Err(Trouble::Beyond)
-    }
+    fn rendered(&self, about: About<'_>, header: &str, own: &Map<String, Json>) -> Result<Json, Trouble>;
 
     /// Decrypts a text that ansible-vault has encrypted.
-    fn decrypted(&self, _text: &str) -> Result<String, Trouble> {
-        Err(Trouble::Beyond)
-    }
+    fn decrypted(&self, text: &str) -> Result<String, Trouble>;
 }
 
 /// One call of a lookup.
@@ -156,7 +135,10 @@ pub(super) fn is_true(value: &Json) -> bool {
 /// Returns a value as text, as a template prints it.
 #[doc(hidden)]
 pub fn text_of(value: &Json) -> String {
-    value.as_str().map_or_else(|| super::data::from_json(value).to_string(), str::to_owned)
+    value.as_str().map_or_else(
+        || super::python::text::text(&super::data::from_json(value)).map(String::from).unwrap_or_default(),
+        str::to_owned,
+    )
 }
 
 /// The names of all lookups.
@@ -215,10 +197,6 @@ pub(super) fn short(name: &str) -> &str {
 
 const MOVED: &[&str] = &["cartesian", "filetree", "flattened"];
 
-/// The names under which filters and tests of Ansible are looked up: their terms are the name, the value and the arguments.
-pub(super) const FILTER: &str = "a filter of Ansible";
-pub(super) const TEST: &str = "a test of Ansible";
-
 /// The option of `env` that says that its `default` is undefined.
 pub(super) const NO_DEFAULT: &str = "_no_default";
 
@@ -252,13 +230,6 @@ pub(super) fn run(name: &str, call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
         "url" => url::url(call),
         "varnames" => variables::varnames(call),
         "vars" => variables::vars(call),
-        FILTER | TEST => match call.terms {
-            [Json::String(own), value, args @ ..] => {
-                let kind = if name == FILTER { Kind::Filter } else { Kind::Test };
-                Ok(vec![call.around.by_ansible(kind, own, value, args, call.options)?])
-            }
-            _ => Err("it has no name".into()),
-        },
         _ => match call.around.by_ansible(Kind::Lookup, name, &Json::Null, call.terms, call.options)? {
             Json::Array(found) => Ok(found),
             one => Ok(vec![one]),

@@ -21,7 +21,6 @@ pub(super) fn config(call: &Call<'_>) -> Result<Vec<Json>, Trouble> {
     for name in call.texts()? {
         match setting(call, name)?.map_or_else(|| of_ansible(call, &[name.into()]), |value| Ok(vec![value])) {
             Ok(values) => found.extend(values),
-            Err(Trouble::Beyond) => return Err(Trouble::Beyond),
             Err(_) if on_missing != "error" => {}
             Err(_) => {
                 let near = nearest(name, KNOWN.iter().copied());

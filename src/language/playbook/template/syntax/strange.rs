@@ -1,11 +1,9 @@
 //! Characters that no expression has, such as `&`. The engine overlooks some of them, together with all that follows.
 
-use std::fmt;
 use std::ops::Range;
 
-use minijinja::{Error, ErrorKind};
-
-use super::tokens::{Kind, Token, is_keyword};
+use super::tokens::{Kind, Token};
+use super::tree::Refusal;
 
 /// All signs of expressions.
 const SIGNS: [&str; 25] = [
@@ -31,17 +29,9 @@ const FOREIGN: [(&str, &str); 10] = [
 #[derive(Clone, Debug)]
 pub(super) struct Strange {
     /// Where it is in the operator's text.
-    pub(super) range: Range<usize>,
+    range: Range<usize>,
     message: String,
 }
-
-impl fmt::Display for Strange {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for Strange {}
 
 impl Strange {
     /// Finds the first one in a template.
@@ -98,17 +88,20 @@ impl Strange {
         let range = sign.range.start..sign.range.start + operator.len();
         Some(Self { range, message: format!("`{operator}` has no meaning here: write `{instead}`") })
     }
+}
 
-    /// Returns the error that the engine should have had.
-    pub(super) fn error(&self) -> Error {
-        Error::new(ErrorKind::SyntaxError, self.message.clone()).with_source(self.clone())
+impl From<Strange> for Refusal {
+    fn from(Strange { range, message }: Strange) -> Self {
+        Self { message, span: range }
     }
 }
 
-/// Whether a name that is not a keyword comes before this token.
+/// Whether a name that is not an operator comes before this token.
 fn follows_name(tokens: &[Token<'_>], at: usize) -> bool {
-    at.checked_sub(1)
-        .is_some_and(|last| tokens.get(last).is_some_and(|token| token.kind == Kind::Name) && !is_keyword(tokens, last))
+    let before = at.checked_sub(1).and_then(|last| tokens.get(last));
+    before.is_some_and(|token| {
+        token.kind == Kind::Name && !matches!(token.text, "and" | "or" | "not" | "in" | "if" | "elif" | "else")
+    })
 }
 
 /// Whether a literal ends with the quote that begins it.
