@@ -77,7 +77,7 @@ fn truncate(
     kill: Option<bool>,
     others: Rest<Value>,
     options: Kwargs,
-) -> Result<String, Error> {
+) -> Result<Value, Error> {
     let (end, leeway): (Option<String>, Option<usize>) = from_args(&others)?;
     let length =
         length.map_or_else(|| options.get::<Option<usize>>("length"), |length| Ok(Some(length)))?.unwrap_or(255);
@@ -86,15 +86,19 @@ fn truncate(
     let end = end.unwrap_or_else(|| "...".to_owned());
     let leeway = leeway.map_or_else(|| options.get::<Option<usize>>("leeway"), |leeway| Ok(Some(leeway)))?.unwrap_or(5);
     options.assert_all_used()?;
+    // As in Python, this is also true of a list or a mapping with few items.
+    if value.len().is_some_and(|len| len <= length.saturating_add(leeway)) {
+        return Ok(value.clone());
+    }
     let text = text(value)?;
     if text.chars().count() <= length.saturating_add(leeway) {
-        return Ok(text);
+        return Ok(Value::from(text));
     }
     let kept =
         length.checked_sub(end.chars().count()).ok_or_else(|| wrong("truncate: the length is shorter than the end"))?;
     let cut: String = text.chars().take(kept).collect();
     let cut = if kill { cut.as_str() } else { cut.rsplit_once(' ').map_or(cut.as_str(), |(words, _)| words) };
-    Ok(format!("{cut}{end}"))
+    Ok(Value::from(format!("{cut}{end}")))
 }
 
 /// `wordwrap(width=79, break_long_words=true, wrapstring='\n', break_on_hyphens=true)`.

@@ -121,6 +121,7 @@ mod tests {
 
     use serde_json::{Map, json};
 
+    use super::super::{About, Kind};
     use super::*;
 
     struct Nothing;
@@ -128,6 +129,42 @@ mod tests {
     impl super::super::Around for Nothing {
         fn folders(&self) -> Vec<PathBuf> {
             Vec::new()
+        }
+
+        fn is_check(&self) -> Result<bool, Trouble> {
+            unreachable!()
+        }
+
+        fn variable(&self, _: &str) -> Result<Option<Json>, Trouble> {
+            unreachable!()
+        }
+
+        fn module(&self) -> Result<Option<String>, Trouble> {
+            unreachable!()
+        }
+
+        fn caution(&self, _: &str) -> Result<(), Trouble> {
+            unreachable!()
+        }
+
+        fn names(&self) -> Result<Vec<String>, Trouble> {
+            unreachable!()
+        }
+
+        fn hosts(&self, _: &str) -> Result<Vec<String>, Trouble> {
+            unreachable!()
+        }
+
+        fn by_ansible(&self, _: Kind, _: &str, _: &Json, _: &[Json], _: &Map<String, Json>) -> Result<Json, Trouble> {
+            unreachable!()
+        }
+
+        fn rendered(&self, _: About<'_>, _: &str, _: &Map<String, Json>) -> Result<Json, Trouble> {
+            unreachable!()
+        }
+
+        fn decrypted(&self, _: &str) -> Result<String, Trouble> {
+            unreachable!()
         }
     }
 

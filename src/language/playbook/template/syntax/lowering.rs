@@ -23,6 +23,8 @@ pub(super) struct Lowering<'l> {
     is_literal: bool,
     /// Whether the current expression is between `{{` and `}}`.
     is_in_output: bool,
+    /// Whether the template is one statement without text around it.
+    is_alone: bool,
     depth: usize,
     /// Whether the current macro has named `varargs`, and `kwargs`.
     further: (bool, bool),
@@ -37,6 +39,7 @@ impl<'l> Lowering<'l> {
             prepared,
             is_literal,
             is_in_output: false,
+            is_alone: false,
             depth: 0,
             further: (false, false),
             tree: Tree::default(),
@@ -49,7 +52,10 @@ impl<'l> Lowering<'l> {
 
     pub(super) fn statements(&mut self, all: &[Stmt<'_>]) -> Result<Vec<Statement>, Refusal> {
         match all {
-            [Stmt::Template(whole)] => self.statements(&whole.children),
+            [Stmt::Template(whole)] => {
+                self.is_alone = whole.children.len() == 1;
+                self.statements(&whole.children)
+            }
             _ => all.iter().map(|one| self.statement(one)).collect(),
         }
     }
@@ -60,8 +66,11 @@ impl<'l> Lowering<'l> {
             Stmt::EmitRaw(text) => Statement::Text(literals::with_line_feeds(text.raw).into()),
             Stmt::EmitExpr(output) => {
                 self.is_in_output = true;
-                let expression = self.expression(&output.expr)?;
+                let mut expression = self.expression(&output.expr)?;
                 self.is_in_output = false;
+                if !self.is_alone {
+                    pass_default(&mut expression);
+                }
                 Statement::Output(expression)
             }
             Stmt::IfCond(first) => self.branches(first)?,
@@ -413,6 +422,16 @@ fn whole(kind: Kind, span: Span) -> Expression {
         _ => None,
     };
     Expression { span: first.map_or(span.start, |first| first.span.start)..span.end, kind }
+}
+
+/// Makes `(a if b) | default(c)` print nothing if `b` does not hold: Ansible's `default` does not take a lacking `else` for undefined.
+fn pass_default(printed: &mut Expression) {
+    if let Kind::Filter(filter) = &mut printed.kind
+        && matches!(&*filter.name, "default" | "d")
+        && let Kind::If { otherwise: otherwise @ None, .. } = &mut filter.subject.kind
+    {
+        *otherwise = Some(Box::new(Expression { span: printed.span.clone(), kind: Kind::Constant(Value::from("")) }));
+    }
 }
 
 /// Marks the texts with templates that reach a lookup unchanged.

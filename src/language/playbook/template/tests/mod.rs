@@ -15,6 +15,7 @@ mod lookups;
 mod names;
 mod paper;
 mod places;
+mod recorded;
 mod undefined;
 mod values;
 mod variables;
