@@ -123,7 +123,6 @@ struct Composer<'s> {
 }
 
 impl<'s> Composer<'s> {
-    /// Reads the whole stream, which may have at most `most` documents.
     /// Returns a number such as `1e3`, which is text in YAML, if the whole file is JSON. Ansible tries JSON first.
     fn as_in_json(&self, node: Node) -> Node {
         let NodeValue::String(text, ScalarStyle::Plain) = &node.value else { return node };
@@ -135,6 +134,7 @@ impl<'s> Composer<'s> {
         }
     }
 
+    /// Reads the whole stream, which may have at most `most` documents.
     fn documents(&mut self, most: usize) -> Result<Vec<Node>, Problem> {
         let mut roots = Vec::new();
         loop {

@@ -178,3 +178,9 @@ proptest::proptest! {
         let _answer = from_yaml(&Source::new("t.yml", text));
     }
 }
+
+#[test]
+fn an_exponent_without_a_point_makes_a_number_only_in_json() {
+    assert_eq!(read(r#"{"a": 1e3, "b": "1e3", "c": -2E-1}"#).to_json(), json!({"a": 1000.0, "b": "1e3", "c": -0.2}));
+    assert_eq!(read("{a: 1e3}").to_json(), json!({"a": "1e3"}));
+}

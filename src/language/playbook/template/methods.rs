@@ -128,7 +128,8 @@ fn of_text(text: &str, name: &str, args: &[Value]) -> Result<Value, Error> {
         }
         "casefold" => {
             let () = from_args(args)?;
-            Value::from(text.to_lowercase())
+            // By way of the capitals, `ß` becomes `ss`.
+            Value::from(text.to_uppercase().chars().flat_map(char::to_lowercase).collect::<String>())
         }
         "isdecimal" => {
             let () = from_args(args)?;

@@ -22,6 +22,8 @@ pub(super) struct Output {
     marker: Option<Marker>,
     /// Whether this is the output of a whole file.
     pub(super) is_of_file: bool,
+    /// Whether an `if` without `else` has given nothing.
+    pub(super) has_undefined: bool,
 }
 
 impl Output {
@@ -36,6 +38,7 @@ impl Output {
             return Ok(());
         }
         self.next()?;
+        self.has_undefined |= value.is_undefined();
         if self.count == 1 && !value.is_undefined() {
             self.only = Some(value);
             return Ok(());

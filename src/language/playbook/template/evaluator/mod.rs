@@ -18,7 +18,7 @@ use super::engine::ENGINE;
 use super::failure::wrong;
 use super::marker::{Cause, Marker, Origin};
 use super::native::Output;
-use super::syntax::tree::{Block, Name, Span, Tree};
+use super::syntax::tree::{Block, Name, Span, Statement, Tree};
 
 /// The maximum depth of expressions, tags, macros and variables in each other. A level takes up to 3 KiB of stack in a debug build.
 const DEPTH: usize = 400;
@@ -110,7 +110,13 @@ pub(crate) fn render(template: &Template, around: &dyn Surroundings) -> Value {
         blocks: Blocks::default(),
     };
     let mut output = Output::default();
-    let end = evaluator.whole(template, &mut output);
+    let mut end = evaluator.whole(template, &mut output);
+    // `a if b` without `else` is empty within a text, but no value.
+    if let [Statement::Output(only)] = template.tree.body.as_slice()
+        && output.has_undefined
+    {
+        end = Err(evaluator.marker(Cause::Nothing(Some("the `if` has no `else`".to_owned())), &only.span));
+    }
     output.finish(end)
 }
 

@@ -90,6 +90,10 @@ impl Evaluator<'_> {
             value = used(value)?;
             value = Value::from(text::escaped(&text::output(&value).map_err(|error| self.fault(error, span))?));
         }
+        if self.is_changing {
+            // A later change must not reach what has been output.
+            value = super::changing::changing_variable(&value);
+        }
         items::charge(&self.state, &value, 1)
             .and_then(|()| output.value(value))
             .map_err(|error| self.fault(error, span))

@@ -4,13 +4,15 @@ use minijinja::value::{Kwargs, Rest, Value, ValueKind, from_args};
 use minijinja::{Environment, Error};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-use super::super::python::items;
+use super::super::python::items::items;
 use super::super::python::text::{escaped, quoted};
 use super::text::text;
 use super::wrong;
 
 pub(super) fn add(env: &mut Environment<'static>) {
     env.add_filter("filesizeformat", |value: &Value, binary: Option<bool>| {
+        let value =
+            &if value.kind() == ValueKind::Bool { Value::from(u8::from(value.is_true())) } else { value.clone() };
         let size = f64::try_from(value.clone())
             .or_else(|_| text(value)?.trim().parse().map_err(|_| wrong("filesizeformat takes a number")))?;
         Ok::<_, Error>(minijinja_contrib::filters::filesizeformat(size, binary))
@@ -22,7 +24,7 @@ pub(super) fn add(env: &mut Environment<'static>) {
             false => text(value).map(|text| Value::from_safe_string(escaped(&text))),
         });
     }
-    env.add_filter("pprint", |value: &Value| quoted(&by_keys(value, 0)));
+    env.add_filter("pprint", |value: &Value| quoted(value));
     env.add_filter("urlencode", urlencode);
     env.add_filter("truncate", truncate);
     env.add_filter("wordwrap", wordwrap);
@@ -32,21 +34,6 @@ pub(super) fn add(env: &mut Environment<'static>) {
         let plain = text(value)?.replace('+', " ");
         Ok::<_, Error>(percent_decode_str(&plain).decode_utf8_lossy().into_owned())
     });
-}
-
-/// Returns a value with the entries of all mappings sorted, as `pprint` writes them.
-fn by_keys(value: &Value, depth: usize) -> Value {
-    match value.kind() {
-        ValueKind::Map if depth < 100 => {
-            let mut all = items::entries(value).unwrap_or_default();
-            all.sort_by(|one, other| one.0.cmp(&other.0));
-            Value::from_pairs(all.into_iter().map(|(key, item)| (key, by_keys(&item, depth + 1))))
-        }
-        ValueKind::Seq if depth < 100 => {
-            items::like(value, value.try_iter().into_iter().flatten().map(|item| by_keys(&item, depth + 1)).collect())
-        }
-        _ => value.clone(),
-    }
 }
 
 /// `urlencode`: a text for the path of a URL, or a mapping or pairs for its query.
@@ -59,13 +46,13 @@ fn urlencode(value: &Value) -> Result<String, Error> {
     for item in value.try_iter()? {
         let (key, item) = match value.kind() {
             ValueKind::Map => (item.clone(), value.get_item(&item)?),
-            _ => (item.get_item_by_index(0)?, item.get_item_by_index(1)?),
+            _ => <[Value; 2]>::try_from(items(&item)?).map_err(|_| wrong("urlencode takes a list of pairs"))?.into(),
         };
         let encoded = |part: &Value| {
-            let plain = utf8_percent_encode(&part.to_string(), PATH).to_string();
-            plain.replace('/', "%2F").replace("%20", "+")
+            let plain = utf8_percent_encode(&text(part)?, PATH).to_string();
+            Ok::<_, Error>(plain.replace('/', "%2F").replace("%20", "+"))
         };
-        pairs.push(format!("{}={}", encoded(&key), encoded(&item)));
+        pairs.push(format!("{}={}", encoded(&key)?, encoded(&item)?));
     }
     Ok(pairs.join("&"))
 }

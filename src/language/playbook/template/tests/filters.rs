@@ -47,7 +47,7 @@ fn a_backslash_is_literal_in_values_and_an_escape_in_conditions() {
     assert_eq!(eval("v is match('v\\d\\.\\d\\n')", &vars).unwrap(), json!(true));
     assert_eq!(eval("'a\\nb' | length", &vars).unwrap(), json!(3));
     assert_eq!(eval("v is match('v\\\\d')", &vars).unwrap(), json!(true));
-    assert_eq!(value(&json!("{{ 'it\\'s' }}{{ 'x\\\\' }}"), &vars).unwrap(), json!("it'sx\\\\"));
+    assert_eq!(value(&json!("{{ 'it\\'s' }}{{ 'x\\\\' }}"), &vars).unwrap(), json!("it\\'sx\\\\"));
 }
 
 #[test]

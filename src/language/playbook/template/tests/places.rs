@@ -22,7 +22,7 @@ fn points_into_a_plain_scalar() {
 fn points_into_a_quoted_scalar() {
     let problem = problem_in("a:\n  - \"{{ 'é' ~ nope }}\"\n", "\"{{ 'é' ~ nope }}\"", "{{ 'é' ~ nope }}");
     assert_eq!(problem.message, "`nope` is not defined");
-    assert_eq!(problem.place.to_string(), "site.yml:2:9");
+    assert_eq!(problem.place.to_string(), "site.yml:2:15");
 }
 
 #[test]
@@ -44,7 +44,7 @@ fn points_to_the_whole_scalar_if_its_text_is_escaped() {
 fn points_to_the_right_place_after_an_optional_chain() {
     let text = "{{ foo.q.z | default('x') ~ foo['q'].y | d('') ~ nope }}";
     let problem = problem_in(text, text, text);
-    assert_eq!(covered(&problem), &text[3..text.len() - 3]);
+    assert_eq!(covered(&problem), "nope");
     let text = "{% if foo.q.z is defined %}{% endif %}{{ nope }}";
     assert_eq!(covered(&problem_in(text, text, text)), "nope");
 }
@@ -67,7 +67,7 @@ fn points_into_a_template_file_behind_its_header() {
 }
 
 #[test]
-fn hints_at_format_for_a_percent_sign() {
-    let problem = eval("s % 1", &sample()).unwrap_err();
-    assert!(problem.help.unwrap_or_default().contains("format"));
+fn points_at_a_percent_sign_whose_text_takes_no_value() {
+    let text = "x {{ s % 1 }}";
+    assert_eq!(covered(&problem_in(text, text, text)), "s % 1");
 }

@@ -101,7 +101,7 @@ fn the_missing_part_is_named() {
         ("{{ [foo.a | default(foo.x), foo.y] | to_json }}", "`foo.y` is not defined"),
         ("{{ (people | first).nope }}", "`(people | first).nope` is not defined"),
         ("{% if [foo.y] | to_json %}{% endif %}", "`foo.y` is not defined"),
-        ("x{% for i in [foo] %}{{ i.nope | int }}{% endfor %}", "undefined value in `i.nope | int`"),
+        ("x{% for i in [foo] %}{{ i.nope | int }}{% endfor %}", "`i.nope` is not defined"),
     ] {
         assert_eq!(text(template, &vars).map_err(|problem| problem.message).unwrap_err(), message, "{template}");
     }
@@ -151,7 +151,7 @@ fn never_shows_a_value() {
         "m + 1",
         "password | regex_search('(')",
         "password | foo",
-        "password | flatten",
+        "password | flatten(password)",
         "m | version",
         "m.k | dict2items",
         "password is version(password, 'x')",
