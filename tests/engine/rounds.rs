@@ -240,7 +240,7 @@ async fn rounds_that_render_to_no_list_are_an_input_error() {
     let unset = "- hosts: g\n  tasks:\n  - {set_fact: {path: [a]}, when: inventory_hostname == 'h2'}\n";
     let done = run(&roll(unset, "'{{ path }}'")).await;
     let reason = done.halted().unwrap().1;
-    assert!(done.code == 5 && reason.contains("pb.yml:6:37: `path` is not defined"), "{reason}");
+    assert!(done.code == 5 && reason.contains("pb.yml:6:38: `path` is not defined"), "{reason}");
 }
 
 #[tokio::test]

@@ -1,8 +1,6 @@
 note: The registered results of tasks that ran, were skipped, failed, or had a loop.
 runs:
 - args: []
-  differs: "`loop` belongs to loops of templates, so no variable can have this name"
-  code: 2
 files:
   pb.yml: |
     - hosts: h1

@@ -9,18 +9,9 @@ use super::super::failure::wrong;
 use super::super::marker::{Marker, used};
 use super::super::native::Output;
 use super::super::python::items;
-use super::super::syntax::tree::{Expression, Name, Tree};
+use super::super::syntax::tree::{Expression, Name};
 use super::objects::Module;
-use super::{Evaluator, Surroundings, Template};
-
-/// How deep the files of a template are searched for changes before it is rendered.
-const SEARCHED: usize = 4;
-
-/// Whether a template changes a list or a mapping in place, or a file that it names does.
-pub(super) fn changes(tree: &Tree, around: &dyn Surroundings, depth: usize) -> bool {
-    let of_file = |name: &String| matches!(around.file(name), Ok(Some(file)) if changes(&file.tree, around, depth + 1));
-    tree.changes || (depth < SEARCHED && tree.files.iter().any(|name| name.as_ref().is_none_or(of_file)))
-}
+use super::{Evaluator, Template};
 
 impl Evaluator<'_> {
     /// Renders a file, and the files that it extends.

@@ -103,7 +103,7 @@ pub(crate) fn render(template: &Template, around: &dyn Surroundings) -> Value {
         scope: 0,
         kept: 0,
         identity: Arc::clone(&template.origin),
-        is_changing: files::changes(&template.tree, around, 0),
+        is_changing: changes(&template.tree, around, 0),
         copies: HashMap::new(),
         is_escaping: false,
         captured: Value::UNDEFINED,
@@ -118,6 +118,15 @@ pub(crate) fn render(template: &Template, around: &dyn Surroundings) -> Value {
         end = Err(evaluator.marker(Cause::Nothing(Some("the `if` has no `else`".to_owned())), &only.span));
     }
     output.finish(end)
+}
+
+/// How deep the files of a template are searched for changes before it is rendered.
+const SEARCHED: usize = 4;
+
+/// Whether a template changes a list or a mapping in place, or a file that it names does.
+fn changes(tree: &Tree, around: &dyn Surroundings, depth: usize) -> bool {
+    let of_file = |name: &String| matches!(around.file(name), Ok(Some(file)) if changes(&file.tree, around, depth + 1));
+    tree.changes || (depth < SEARCHED && tree.files.iter().any(|name| name.as_ref().is_none_or(of_file)))
 }
 
 impl Evaluator<'_> {

@@ -8,7 +8,8 @@ pub(super) mod dates;
 mod formats;
 mod markup;
 mod numbers;
-pub(super) mod paths;
+pub(super) mod options;
+mod paths;
 mod queries;
 pub(super) mod regexes;
 pub(super) mod sequences;
@@ -17,8 +18,9 @@ mod text;
 #[doc(hidden)]
 pub use formats::json_text;
 use minijinja::value::{Kwargs, Rest, Value};
-use minijinja::{Environment, Error, ErrorKind};
+use minijinja::{Environment, Error};
 
+use self::options::{given, is_on};
 use super::failure::wrong;
 use super::marker::{is_marker, is_undefined};
 
@@ -43,30 +45,12 @@ pub(super) fn add(env: &mut Environment<'static>) {
     queries::add(env);
 }
 
-/// Whether an option is given, and true.
-fn is_on(option: Option<Value>) -> bool {
-    option.is_some_and(|option| option.is_true())
-}
-
 /// `default(value='', boolean=false)`: with `boolean`, it also replaces values that are empty, null or false.
 fn default(value: &Value, args: Rest<Value>, options: Kwargs) -> Result<Value, Error> {
     let [other, boolean] = given(&args, &options, ["default_value", "boolean"])?;
     let (other, boolean) = (other.unwrap_or_else(|| Value::from("")), boolean.is_some_and(|b| b.is_true()));
     let missing = is_undefined(value) || (boolean && !is_marker(value) && !value.is_true());
     Ok(if missing { other } else { value.clone() })
-}
-
-/// Returns the arguments with these names, each given by its position or by its name.
-///
-/// A null or undefined argument counts as given. The engine's own optional arguments take it for absent.
-fn given<const N: usize>(args: &[Value], options: &Kwargs, names: [&str; N]) -> Result<[Option<Value>; N], Error> {
-    if args.len() > N {
-        return Err(Error::from(ErrorKind::TooManyArguments));
-    }
-    let mut args = args.iter().cloned();
-    let all = names.map(|name| args.next().or_else(|| options.get::<Value>(name).ok()));
-    options.assert_all_used()?;
-    Ok(all)
 }
 
 /// `mandatory(msg=none)`: fails if the value is undefined, with the message if there is one.

@@ -87,7 +87,7 @@ pub(crate) struct Macro {
     pub(crate) parameters: Vec<(Name, Option<Expression>)>,
     /// Whether the body names `varargs`, and so takes further arguments by position.
     pub(crate) has_varargs: bool,
-    /// The same for `kwargs` and arguments by name.
+    /// Whether the body names `kwargs`, and so takes further arguments by name.
     pub(crate) has_kwargs: bool,
     pub(crate) body: Vec<Statement>,
 }
