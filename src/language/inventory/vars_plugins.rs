@@ -51,7 +51,8 @@ pub(super) fn run(
     let around = &inventory.surroundings;
     let folders: Vec<PathBuf> =
         around.playbook.iter().cloned().chain(around.ansible.folders_with_vars_plugins()).collect();
-    let is_needed = !bases.is_empty() && !(wanted.groups.is_empty() && wanted.hosts.is_empty());
+    let is_wanted = !wanted.groups.is_empty() || !wanted.hosts.is_empty();
+    let is_needed = is_wanted && !bases.is_empty();
     let Some(first) = first_plugin(around, &folders).filter(|_| is_needed) else { return Ok(Vec::new()) };
     let python = match around.ansible.python() {
         Ok(python) => python,
