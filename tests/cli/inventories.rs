@@ -42,6 +42,16 @@ impl Quorate {
 }
 
 #[test]
+fn a_listed_localhost_with_a_local_connection_needs_no_sshd() {
+    let quorate = Quorate::new();
+    quorate.file("keyword.yml", "- {hosts: all, connection: local, gather_facts: false, tasks: [command: 'true']}\n");
+    quorate.file("plain.yml", "- {hosts: all, gather_facts: false, tasks: [command: 'true']}\n");
+    for line in ["run keyword.yml -i localhost,", "run plain.yml -i localhost, -c local"] {
+        assert!(stdout(&quorate.ending(0, line)).contains("changed: [localhost]"), "{line}");
+    }
+}
+
+#[test]
 fn localhost_needs_no_inventory_and_a_run_without_any_host_is_a_warning() {
     let quorate = Quorate::new();
     quorate.file("here.yml", HERE).file("all.yml", ALL).file("empty", "");

@@ -38,7 +38,11 @@ pub(crate) fn resolve(scope: &HostScope<'_>, chain: &[&Directives]) -> Result<Re
     let named = if is_open { scope.keyword(chain, |d| d.connection.as_ref())? } else { None };
     let is_local_in_task = named.as_ref().and_then(Value::as_str).map(is_local).transpose();
     let is_local_in_task = is_local_in_task.map_err(|why| Failure::new(Fault::Failed, why))? == Some(true);
-    let is_local_in_inventory = vars.local || (is_open && scope.run.inventory().is_implicit(scope.host));
+    // With `-i localhost, -c local`, a guard must not look for an sshd. With another address or port, the name is that of another machine.
+    let is_loopback = matches!(vars.address.as_str(), "localhost" | "127.0.0.1" | "::1") && vars.port.is_none();
+    let is_here =
+        scope.run.inventory().is_implicit(scope.host) || (is_local_in_task && scope.host == "localhost" && is_loopback);
+    let is_local_in_inventory = vars.local || (is_open && is_here);
     let user = scope.keyword(chain, |d| d.remote_user.as_ref())?;
     let user = user.as_ref().and_then(Value::as_str).or(options.user.as_deref());
     let port = scope.keyword(chain, |d| d.port.as_ref())?;

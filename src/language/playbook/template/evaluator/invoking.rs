@@ -161,11 +161,10 @@ impl Evaluator<'_> {
             let value = match (plain.next().or_else(|| arguments.take(name)), default) {
                 (Some(value), _) => value,
                 (None, Some(default)) => self.value(default)?,
-                (None, None) => Marker::from(Error::new(
-                    ErrorKind::UndefinedError,
-                    format!("the macro `{}` got no `{name}`", written.name),
-                ))
-                .into_value(),
+                (None, None) => {
+                    let lacking = format!("the macro `{}` got no `{name}`", written.name);
+                    self.fault(Error::new(ErrorKind::UndefinedError, lacking), span).into_value()
+                }
             };
             self.set(name, value);
         }
