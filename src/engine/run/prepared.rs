@@ -94,7 +94,7 @@ impl Run {
         self.worlds.last().map_or(&self.vars, |world| &world.vars)
     }
 
-    /// Returns the inventory variables of the host, if it is in the inventory or stands for this machine. They include those in a folder; without
+    /// Returns the inventory variables of the host, if it is in the inventory or means this machine. They include those in a folder; without
     /// one, in that of the running play.
     pub(crate) fn vars_of(&self, host: &str, folder: Option<&Path>) -> Option<&Vars> {
         let running = || self.plays.get(self.started.load(Ordering::Relaxed).checked_sub(1)?);

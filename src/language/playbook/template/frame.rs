@@ -198,7 +198,7 @@ impl<'a> Frame<'a> {
         self.evaluated(text, place, Manner { is_bare: true, ..Manner::FILE })
     }
 
-    /// Renders the templates in a text; with `is_literal`, a backslash between `{{` and `}}` stands for itself.
+    /// Renders the templates in a text; with `is_literal`, a backslash between `{{` and `}}` is no escape.
     pub(super) fn filled(&self, text: &str, place: &Place, is_literal: bool) -> Result<Value, Failure> {
         let value = self.evaluated(text, place, Manner { is_literal, ..self.layout().manner() })?;
         Ok(match value.as_str().filter(|_| text.ends_with('\n')) {

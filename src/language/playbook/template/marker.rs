@@ -1,4 +1,4 @@
-//! Markers: values that stand for what is undefined or has failed.
+//! Markers: the values of expressions that are undefined or have failed.
 //!
 //! As in Ansible, a marker travels through an expression like any value, and fails the template only where it is used. `calls.rs` has the rule
 //! for filters, tests, methods and functions. Their code need not know of markers: a list or mapping that hands one out [`note`]s it.
@@ -36,7 +36,7 @@ pub(crate) struct Site {
 
 /// What is wrong. Most markers end at a `default`, so the message is only made when it is needed.
 pub(crate) enum Cause {
-    /// There is no variable with the name at the site.
+    /// The variable at the site is not defined.
     Variable,
     /// A value lacks the part at the site.
     Part {

@@ -47,7 +47,7 @@ impl Names {
 struct Position<'t> {
     /// Whether it reaches a `default` or an `is defined`.
     is_guarded: bool,
-    /// The variable that it stands in for, if it is the value of a `default`.
+    /// The variable that it replaces, if it is the value of a `default`.
     spare_of: Option<&'t str>,
     /// Whether a part of it is taken, so that the facts in it have been found.
     is_in_chain: bool,

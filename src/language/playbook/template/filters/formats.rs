@@ -171,7 +171,7 @@ pub fn json_text(json: &Json, ascii: bool) -> String {
     written(json, None, ascii)
 }
 
-/// `tojson(indent=none)`: Jinja's own, which sorts the keys, and can stand in HTML.
+/// `tojson(indent=none)`: Jinja's own, which sorts the keys, and is safe in HTML.
 fn tojson(value: &Value, indent: Option<usize>) -> Result<Value, Error> {
     let text = written(&sorted(to_json_with(value, Times::Iso)?), indent, true);
     let escape = |text: String, sign: char| text.replace(sign, &format!("\\u{:04x}", u32::from(sign)));

@@ -20,7 +20,7 @@ use self::tree::{Refusal, Statement, Tree};
 pub(crate) struct Manner {
     /// Whether it is an expression without braces.
     pub(crate) is_bare: bool,
-    /// Whether a backslash between `{{` and `}}` stands for itself, as in the values of playbooks.
+    /// Whether a backslash between `{{` and `}}` is no escape, as in the values of playbooks.
     pub(crate) is_literal: bool,
     pub(crate) trim_blocks: bool,
     pub(crate) lstrip_blocks: bool,
